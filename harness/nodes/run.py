@@ -46,8 +46,8 @@ class Envelope:
     origin: tuple[int, int]
     sent_by: int
     sent_at: float
-    is_news: bool
-    """True if the sender's state has changed in the same event."""
+    follows_change: bool
+    """True if the sender's state has changed since it last sent to this receiver."""
 
 
 @dataclass(slots=True)
@@ -61,6 +61,8 @@ class NodeStatus:
     due: float = math.inf
     """The time of the earliest timer."""
     state: dict[str, Any] = field(default_factory=dict)
+    informed: set[str] = field(default_factory=set)
+    """The nodes to which it has sent since its last change of state."""
 
 
 class NodeRun:
@@ -163,6 +165,8 @@ class NodeRun:
     def _is_possible(self, step: NodeStep) -> bool:
         if (status := self.nodes.get(step.node)) is None:
             return False
+        if self.options.restarts is False and (step.cut or step.kind is EventKind.CRASH):
+            return False
         match step.kind:
             case EventKind.TIMEOUT:
                 return bool(status.timers)
@@ -242,9 +246,18 @@ class NodeRun:
         for end in ends:
             self.links[end] = {key: x for key, x in self.links[end].items() if x.stream is None}
         for told, other in ends:
-            if (status := self.nodes[told]).is_up:
-                now = self.latest if self._is_timed else status.clock
-                self._happen(NodeEvent(EventKind.DISCONNECT, told, now, other))
+            if self.nodes[told].is_up:
+                self._happen(NodeEvent(EventKind.DISCONNECT, told, self._clock(told), other))
+
+    def _drain(self, sender: str, to: str) -> None:
+        """Deliver what a connection holds, as TCP does after its sender was killed."""
+        if self.nodes[to].is_up:
+            for envelope in self.links[sender, to].values():
+                event = NodeEvent(EventKind.DELIVER, to, self._clock(to), sender, envelope.message)
+                self._happen(event, envelope.sent_by)
+
+    def _clock(self, node: str) -> float:
+        return self.latest if self._is_timed else self.nodes[node].clock
 
     # Events and reactions
 
@@ -277,6 +290,7 @@ class NodeRun:
                     if status.state.get(name, _UNREPORTED) != value:
                         status.state[name] = value
                         self.changed.append(name)
+                        status.informed.clear()
 
     def _note_timers(self, status: NodeStatus, event: NodeEvent, reaction: Reaction) -> None:
         timers = status.timers
@@ -292,6 +306,7 @@ class NodeRun:
         status.due = min(timers.values()) if timers else math.inf
 
     def _post(self, event: NodeEvent, reaction: Reaction) -> None:
+        informed = self.nodes[event.node].informed
         for to, message, stream in reaction.sent:
             if to not in self.nodes:
                 raise unknown(f"receiver of a message from {event.node}", str(to), self.setup.nodes)
@@ -305,17 +320,20 @@ class NodeRun:
                 origin=(self._serial, position + 1 if serial == self._serial else 0),
                 sent_by=len(self.history),
                 sent_at=event.now,
-                is_news=bool(self.changed),
+                follows_change=to not in informed,
             )
             link[envelope.origin] = envelope
             self.sent.append(envelope)
             self.has_streams |= envelope.stream is not None
+        informed.update(outgoing.to for outgoing in reaction.sent)
 
     def _after_crash(self, event: NodeEvent) -> None:
         """Tell the peers. After a crash inside an event, only a restart shows what was stored."""
         node = event.node
         if self.options.connections:
             for peer in self.nodes:
+                if event.kind is not EventKind.CRASH:
+                    self._drain(node, peer)
                 self._disconnect(node, peer)
         if event.kind is EventKind.CRASH:
             return

@@ -31,6 +31,7 @@ _IDLE = 12 * TIMEOUT  # Faults end after so long without a change of state.
 _PATIENCE = 200 * TIMEOUT
 _PATIENCE_MILLISECONDS = 120_000
 _PATIENCE_STEPS = 40_000
+_ROUTINE = 0.1  # the weight, for a crash inside it, of an event that will hardly change a state
 _LONGEST_JUMP = 200  # timers
 
 
@@ -212,7 +213,7 @@ class NodeSimulator:
         elif envelope.stream is None:
             self._datagrams.send(letter, int(self._now))
         else:
-            self._connections[letter[:2]] = None
+            self._connections[envelope.sender, envelope.to] = None
             self._streams.send(letter, int(self._now))
 
     def _arrive(self, letter: SentMessage) -> None:
@@ -232,7 +233,7 @@ class NodeSimulator:
         ):
             self._plan(self._now + USUAL / 2, self._arrive, letter)
             return
-        cut = self._cut(to) if envelope.is_news else None
+        cut = self._cut(to, 1 if envelope.follows_change else _ROUTINE)
         self._take(
             self._step(
                 EventKind.DELIVER, to, peer=sender, origin=envelope.origin, again=again, cut=cut
@@ -253,7 +254,7 @@ class NodeSimulator:
         if self._planned_timers.get(node) != due:
             return
         del self._planned_timers[node]
-        cut = None if self._run.options.tick else self._cut(node)
+        cut = self._cut(node, _ROUTINE if self._run.options.tick else 1)
         self._take(self._step(EventKind.TIMEOUT, node, cut=cut))
         if node not in self._planned_timers:  # A message or another timer has to come first.
             self._planned_timers[node] = due
@@ -338,9 +339,9 @@ class NodeSimulator:
             if self._take(self._step(EventKind.TIMEOUT, node)):
                 return
 
-    def _cut(self, node: str) -> CrashPoint | None:
+    def _cut(self, node: str, weight: float = 1) -> CrashPoint | None:
         faults = self._mix.faults
-        if not faults.crash or self._random.random() >= faults.within:
+        if not faults.crash or self._random.random() >= weight * faults.within:
             return None
         if node not in self._world.crashing & self._world.returning:
             return None

@@ -148,6 +148,8 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
         happened=total.happened + more.happened,
         settled=total.settled + more.settled,
         undecided_progress=total.undecided_progress + more.undecided_progress,
+        left_down=total.left_down + more.left_down,
+        error=more.error,
         answers=total.answers + more.answers,
         has_written=total.has_written or more.has_written,
         undecided_histories=total.undecided_histories + more.undecided_histories,

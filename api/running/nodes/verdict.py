@@ -180,6 +180,13 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.UNJUDGED_ANSWERS.of("no request was ever answered")
     if result.undecided_progress:
         yield OmissionKind.UNDECIDED_PROGRESS.of()
+    if result.left_down:
+        runs = counted(result.left_down, "run")
+        yield OmissionKind.OUT_OF_SCOPE.of(f"progress in {runs}, in which a node stayed down")
+    if result.error:
+        yield OmissionKind.OUT_OF_SCOPE.of(f"further runs, after an error ({result.error})")
+    if long := ", ".join(failure.name for failure in result.failures if not failure.is_shrunk):
+        yield OmissionKind.OUT_OF_SCOPE.of(f"shorter runs for {long}, as shrinking hit its limit")
     yield from OmissionKind.UNMADE_REQUEST.each(result.never_requested)
     yield from OmissionKind.SPARED_HOST.each(result.never_crashed)
     yield from OmissionKind.ASSUMED_GUARANTEE.each(options.needs)

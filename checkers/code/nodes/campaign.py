@@ -19,7 +19,7 @@ RUNS = 400
 """The default number of runs in a campaign."""
 _ATTEMPTS = 30  # at one trace
 _REPETITIONS = 10  # of a saved failure, on code with its own randomness
-_SEARCH_SHARE = 0.7  # of the time, once there is a failure to shrink
+_SEARCH_SHARE = 0.65  # of the time, once there is a failure to shrink
 
 
 def run_campaign(
@@ -50,10 +50,8 @@ def run_campaign(
                 search.random_run()
             if on_progress is not None:
                 on_progress(result)
-            if result.failures and stops_at_first:
+            if result.failures and (stops_at_first or searching.is_over):
                 break
-            if result.failures:
-                searching.check()
     result.steered = [guide.best for guide in steered]
     return search.finished(shrinks=shrinks)
 

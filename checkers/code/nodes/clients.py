@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from random import Random
-from typing import Any
+from typing import Any, NamedTuple
 
-from ....harness.nodes.events import READ, EventKind, RecordedEvent, Request
+from ....harness.nodes.events import READ, ClientAnswer, EventKind, RecordedEvent, Request
 from ....harness.nodes.options import NodeOptions
 from ....harness.nodes.run import NodeRun, reading
 from ....harness.nodes.schedule import NodeStep
-from ....harness.sessions.clients import ClientHistory
 from ....language.base.kinds import Kind
 from ....language.semantics import ObservableSemantics
 from ....language.values.core import Node, Value
@@ -20,6 +19,13 @@ from .claims import as_argument
 from .layout import ClusterLayout
 
 _READ_SHARE = 0.4
+
+
+class ClientEvents(NamedTuple):
+    """The `events` for the history checker, with the position of each in the cluster's history."""
+
+    events: list[dict[str, Any]]
+    positions: list[int]
 
 
 class Workload:
@@ -37,6 +43,9 @@ class Workload:
             if action not in semantics.actions:
                 raise unknown("action in `requests`", action, list(semantics.actions))
             self._domains[action] = dict(semantics.argument_values(action))
+        for action in options.once:
+            if action not in semantics.actions:
+                raise unknown("action in `once`", action, list(semantics.actions))
         self.actions = [name for name, domains in self._domains.items() if all(domains.values())]
         self.impossible = tuple(name for name in self._domains if name not in self.actions)
         self._hosts = {action: layout.hosts_taking(action) for action in self.actions}
@@ -68,26 +77,31 @@ class Workload:
             arguments[name] = as_argument(value)
         return NodeStep(EventKind.REQUEST, host, request=Request(number, action, arguments))
 
-    def history(self, events: Iterable[RecordedEvent]) -> ClientHistory:
-        """The calls and their first answers. Raises UsageError for an answer to no request."""
-        clients = ClientHistory()
-        calls: dict[int, int | None] = {}
-        for event, reaction, _ in events:
-            if event.request is not None:
-                calls[event.request.id] = clients.call(*self._operation(event.node, event.request))
+    def history(self, recorded: Iterable[RecordedEvent]) -> ClientEvents:
+        """The calls and their answers. Each call is a client of its own. Raises UsageError."""
+        clients = ClientEvents([], [])
+        calls: dict[int, dict[str, Any]] = {}
+        answered: set[int] = set()
+        for position, (event, reaction, _) in enumerate(recorded):
+            if (request := event.request) is not None:
+                function, value = self._operation(event.node, request)
+                calls[request.id] = {"process": f"#{request.id}", "f": function, "value": value}
+                clients.events.append(calls[request.id] | {"type": "invoke"})
+                clients.positions.append(position)
             for answer in reaction.answers:
                 if answer.id not in calls:
                     raise UsageError(f"{event.node} answers request {answer.id!r}, which is none")
-                if (call := calls[answer.id]) is None:
-                    continue
-                calls[answer.id] = None
-                asked = clients.events[call]
-                has_result = asked["f"] == READ or not self._has_reads
-                if answer.is_refusal:
-                    clients.answer(call, asked["value"], "fail")
-                else:
-                    clients.answer(call, answer.value if has_result else asked["value"])
+                if answer.id not in answered:  # The client has gone after its first answer.
+                    answered.add(answer.id)
+                    clients.events.append(self._ending(calls[answer.id], answer))
+                    clients.positions.append(position)
         return clients
+
+    def _ending(self, call: dict[str, Any], answer: ClientAnswer) -> dict[str, Any]:
+        if answer.is_refusal:
+            return call | {"type": "fail"}
+        has_result = call["f"] == READ or not self._options.has_reads
+        return call | {"type": "ok", "value": answer.value if has_result else call["value"]}
 
     def _operation(self, host: str, request: Request) -> tuple[str, Any]:
         """A request in the words of the model of its answers."""

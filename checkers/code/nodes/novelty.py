@@ -1,4 +1,4 @@
-"""Remembers the ways to rare states, so that random runs can go on from there.
+"""Remembers the paths to rare states, so that random runs can go on from there.
 
 Terms and logs grow without end, so nearly every state is new. Here a state counts only by how the
 nodes compare: which is ahead in each variable, and which agree.
@@ -15,11 +15,11 @@ from ....harness.nodes.schedule import NodeSchedule, NodeStep
 from ....language.values.core import Value
 from ....traces.partial_states import Named
 
-_LONGEST_WAY = 400  # steps; a longer one costs more than a new run
+_LONGEST_PATH = 400  # steps; a longer one costs more than a new run
 _CANDIDATES = 8
 
 
-def outline(shares: Sequence[Named]) -> Hashable:
+def abstract_state(shares: Sequence[Named]) -> Hashable:
     """The state of some hosts, without their names and without the sizes of its numbers."""
     names = sorted({name for share in shares for name in share})
     columns = [_compared([share.get(name) for share in shares]) for name in names]
@@ -41,25 +41,23 @@ def _compared(values: Sequence[Value]) -> list[Hashable]:
 
 
 class RareStates:
-    """The outlines that runs have reached, each with the shortest known way to it."""
+    """The abstract states that runs have reached, each with the shortest known path to it."""
 
     def __init__(self) -> None:
         self.visits: Counter[Hashable] = Counter()
-        self._ways: dict[Hashable, tuple[int, Sequence[NodeStep], int]] = {}
+        self._paths: dict[Hashable, NodeSchedule] = {}
 
     def add(self, seed: int, steps: Sequence[NodeStep], reached: Mapping[Hashable, int]) -> None:
-        """Note a run, which has first `reached` each outline after some number of its steps."""
+        """Note a run, which has first `reached` each state after some number of its steps."""
         self.visits.update(reached.keys())
-        beginning = steps[:_LONGEST_WAY]
         for state, length in reached.items():
-            shortest = self._ways[state][2] if state in self._ways else _LONGEST_WAY
+            shortest = len(self._paths[state].steps) if state in self._paths else _LONGEST_PATH
             if length < shortest:
-                self._ways[state] = seed, beginning, length
+                self._paths[state] = NodeSchedule(seed, tuple(steps[:length]))
 
-    def way_to_one(self, random: Random) -> NodeSchedule | None:
-        """The way to the least visited of a few states."""
-        if not self._ways:
+    def path_to_one(self, random: Random) -> NodeSchedule | None:
+        """The path to the least visited of a few states."""
+        if not self._paths:
             return None
-        candidates = random.choices(list(self._ways), k=_CANDIDATES)
-        seed, steps, length = self._ways[min(candidates, key=self.visits.__getitem__)]
-        return NodeSchedule(seed, tuple(steps[:length]))
+        candidates = random.choices(list(self._paths), k=_CANDIDATES)
+        return self._paths[min(candidates, key=self.visits.__getitem__)]

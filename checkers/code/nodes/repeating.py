@@ -29,7 +29,7 @@ def failure_of(run: NodeRun, violation: Violation, faulty_steps: int | None) -> 
         name=violation.name,
         text=violation.text,
         schedule=NodeSchedule(run.setup.seed, steps, settles=is_stuck),
-        history=tuple(history),
+        history=tuple(history[: violation.events]),
         states=(),
         steps_before_shrinking=len(steps),
     )
@@ -51,14 +51,14 @@ def repeated(
     with tester.running(schedule.seed) as run:
         for step in schedule.steps:
             deadline.check()
-            if run.violated is None and not run.take(step):
+            if run.violated is None and not (run.take(step) and run.steps[-1] == step):
                 result.skipped_steps += 1
         violation = tester.violation(run)
         faulty_steps = len(run.steps) if schedule.settles else None
         if violation is None and schedule.settles:
             violation = tester.settle(run, result, deadline)
     if violation is None and name == LINEARIZABLE:
-        violation = tester.judge_answers(run, result)
+        violation = tester.judge_answers(run, result, deadline)
     result.runs += 1
     result.events += len(run.history)
     return violation and failure_of(run, violation, faulty_steps)
@@ -88,7 +88,8 @@ class FailureShrinker:
                 self._drop_kinds()
                 shrink(self._steps, self._tried)
                 self._drop_details()
-        return self._best
+            return self._best
+        return replace(self._best, is_shrunk=False)
 
     @property
     def _steps(self) -> _Steps:

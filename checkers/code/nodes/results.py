@@ -37,6 +37,8 @@ class NodeFailure:
     found_in_run: int = 1
     steered_by: str = ""
     steps_before_shrinking: int = 0
+    is_shrunk: bool = True
+    """False if a limit has ended the shrinking."""
     repeats: bool = True
     """False if the same schedule has not always failed, since the code has its own randomness."""
 
@@ -95,6 +97,8 @@ class NodeResult:
     """The runs in which the cluster has made progress after the faults."""
     undecided_progress: int = 0
     """The runs without progress that had too many events to wait long enough. None follow them."""
+    left_down: int = 0
+    """The runs that demanded no progress, since a node had crashed and may not restart."""
     answers: int = 0
     """The successful answers that the history checker has judged."""
     has_written: bool = False
@@ -109,5 +113,7 @@ class NodeResult:
     is_deterministic: bool = True
     is_late: bool = False
     """True if the time limit has ended the work."""
+    error: str = ""
+    """The error that has ended the work after a failure was found."""
     was_interrupted: bool = False
     seconds: float = 0.0

@@ -13,10 +13,11 @@ from ....harness.nodes.run import NodeRun
 from ....harness.nodes.schedule import NodeSchedule
 from ....harness.nodes.simulator import FaultMix, NodeSimulator
 from ....harness.simulation.session import LINEARIZABLE, SETTLES
+from ....support.errors import UsageError
 from ....support.limits import Deadline, Limit
 from ....support.memory import collecting_seldom
 from ....traces.trace import Trace
-from .novelty import RareStates, outline
+from .novelty import RareStates, abstract_state
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
 from .steering import Attempt, Progress, Steering
@@ -80,7 +81,7 @@ class NodeSearch:
 
     @contextmanager
     def limited(self) -> Iterator[None]:
-        """Leave a block at the time limit or an interrupt, and say so in the result."""
+        """Leave a block at the time limit, an interrupt, or an error that would hide a failure."""
         try:
             with collecting_seldom():
                 yield
@@ -88,33 +89,44 @@ class NodeSearch:
             self.result.is_late = True
         except KeyboardInterrupt:
             self.result.was_interrupted = True
+        except UsageError as error:
+            if not self.result.failures:
+                raise
+            self.result.error = str(error).partition("\n")[0]
 
     def random_run(self) -> None:
         """A run under random faults. Every second one first returns to a rare state."""
         random = self._random
-        way = self._rare.way_to_one(random) if random.random() < 0.5 else None
-        way = way or NodeSchedule(random.randrange(_SEEDS), ())
-        with self._running(way.seed) as run:
-            for step in way.steps:
+        path = self._rare.path_to_one(random) if random.random() < 0.5 else None
+        path = path or NodeSchedule(random.randrange(_SEEDS), ())
+        with self._running(path.seed) as run:
+            for step in path.steps:
                 run.take(step)
-            self._disturb(run, _LENGTHS[0] if way.steps else random.choice(_LENGTHS))
-            self._conclude(run, settles=True)
+            self._disturb(run, _LENGTHS[0] if path.steps else random.choice(_LENGTHS))
+            failure = self._conclude(run, settles=True)
+        self.add(failure)
+        self._compare_if_early(run)
 
     def steered_run(self, guide: Guide) -> None:
         """A run along a trace. Random steps may follow, since the code can be a step behind."""
         monitor = self._tester.monitor
         claim = guide.best.claim
         monitor.wanted.add(claim)
+        if not guide.best.is_reproduced:
+            monitor.muted.discard(claim)
         attempt = guide.next_attempt(self._random)
         with self._running(attempt.seed) as run:
             steering = Steering(self._tester, run, attempt, self._deadline.check)
             progress = steering.follow(guide.waypoints)
             tail = _TAILS[guide.best.attempts % len(_TAILS)]
             self._disturb(run, tail)
-            broken = self._conclude(run, settles=not tail, steered_by=guide.best.name)
-            is_reproduced = broken == claim or claim in monitor.reached_now
+            failure = self._conclude(run, settles=not tail)
+            is_reproduced = claim in monitor.reached_now or bool(failure and failure.name == claim)
+        self.add(failure and replace(failure, steered_by=guide.best.name))
         monitor.wanted.discard(claim)
+        monitor.muted |= self.found
         guide.note(attempt, progress, is_reproduced=is_reproduced)
+        self._compare_if_early(run)
 
     @contextmanager
     def _running(self, seed: int) -> Iterator[NodeRun]:
@@ -123,7 +135,9 @@ class NodeSearch:
         reached: dict[Hashable, int] = {}
 
         def note_change() -> None:
-            reached.setdefault(outline([monitor.share(x) for x in run.nodes]), len(run.steps))
+            reached.setdefault(
+                abstract_state([monitor.share(x) for x in run.nodes]), len(run.steps)
+            )
 
         self._deadline.check()
         with self._tester.running(seed) as run:
@@ -137,8 +151,11 @@ class NodeSearch:
                     result.happened[_WORDS[kind]] += number
         self._rare.add(seed, run.steps, reached)
         result.distinct_states = len(self._rare.visits)
-        if result.runs <= _COMPARED_RUNS:
-            self._compare(NodeSchedule(seed, tuple(run.steps[: _LENGTHS[-1]])), run.history)
+
+    def _compare_if_early(self, run: NodeRun) -> None:
+        if self.result.runs <= _COMPARED_RUNS:
+            steps = tuple(run.steps[: _LENGTHS[-1]])
+            self._compare(NodeSchedule(run.setup.seed, steps), run.history)
 
     def _disturb(self, run: NodeRun, steps: int) -> None:
         if steps:
@@ -147,8 +164,8 @@ class NodeSearch:
             simulator = NodeSimulator(run, world, mix, self._random, self.result.happened)
             simulator.disturb(steps, self._deadline.check)
 
-    def _conclude(self, run: NodeRun, *, settles: bool, steered_by: str = "") -> str | None:
-        """End the faults and judge the run. Returns the name of what has failed."""
+    def _conclude(self, run: NodeRun, *, settles: bool) -> NodeFailure | None:
+        """End the faults and judge the run."""
         tester = self._tester
         violation = tester.violation(run)
         faulty_steps = len(run.steps)
@@ -156,19 +173,15 @@ class NodeSearch:
         if violation is None and settles and (not was_stuck or tester.monitor.is_lagging()):
             violation = tester.settle(run, self.result, self._deadline)
         if violation is None and LINEARIZABLE not in self.found:
-            violation = tester.judge_answers(run, self.result)
-        if violation is None:
-            return None
-        if violation.name not in self.found:
-            failure = failure_of(run, violation, faulty_steps)
-            self.add(replace(failure, found_in_run=self.result.runs, steered_by=steered_by))
-        return violation.name
+            violation = tester.judge_answers(run, self.result, self._deadline)
+        return violation and failure_of(run, violation, faulty_steps)
 
-    def add(self, failure: NodeFailure) -> None:
-        """Keep the first failure of a name."""
-        self.found.add(failure.name)
-        self._tester.monitor.muted.add(failure.name)
-        self.result.failures.append(failure)
+    def add(self, failure: NodeFailure | None) -> None:
+        """Keep the first failure of a name. Its cluster must have closed without an error."""
+        if failure is not None and failure.name not in self.found:
+            self.found.add(failure.name)
+            self._tester.monitor.muted.add(failure.name)
+            self.result.failures.append(replace(failure, found_in_run=self.result.runs))
 
     def compare_two_runs(self, schedule: NodeSchedule) -> None:
         """Note if the same steps give different runs."""
@@ -195,6 +208,7 @@ class NodeSearch:
         for at, failure in enumerate(result.failures):
             tester.monitor.muted.update(result.coverage.judged, self.found)
             tester.monitor.muted.discard(failure.name)
+            result.failures[at] = replace(failure, is_shrunk=not shrinks)
             if shrinks and not result.was_interrupted:
                 events = _LATER_SHRINKING if at else _FIRST_SHRINKING
                 with self.limited():
@@ -214,4 +228,4 @@ def _behaviour(recorded: RecordedEvent) -> object:
     """An event without its messages, whose identifiers and time stamps may differ harmlessly."""
     event, reaction, _ = recorded
     receivers = sorted(outgoing.to for outgoing in reaction.sent)
-    return event.kind, event.node, event.timer, reaction.state, receivers
+    return event.kind, event.node, event.timer, reaction.state, reaction.timers, receivers

@@ -41,6 +41,8 @@ class Violation(NamedTuple):
     kind: FailureKind
     name: str
     text: str = ""
+    events: int | None = None
+    """The number of events that show it, if the run has more."""
 
 
 class NodeTester:
@@ -132,6 +134,7 @@ class NodeTester:
         """End the faults, and demand progress unless a node stays down. Raises LimitReached."""
         monitor = self.monitor
         if any(not x.is_up and name not in self.world.returning for name, x in run.nodes.items()):
+            result.left_down += 1
             return None
 
         def open_work() -> str:
@@ -157,21 +160,27 @@ class NodeTester:
             return Violation(FailureKind.CLAIM, claim, "it stays false after the faults have ended")
         return Violation(FailureKind.PROGRESS, SETTLES, open_work())
 
-    def judge_answers(self, run: NodeRun, result: NodeResult) -> Violation | None:
+    def judge_answers(
+        self, run: NodeRun, result: NodeResult, deadline: Deadline
+    ) -> Violation | None:
         """Give the clients' history to the history checker."""
         if self.options.answers is None:
             return None
         from ...result import Verdict
         from ..histories import check_history
 
-        events = self.workload.history(run.history).events
+        clients = self.workload.history(run.history)
+        events = clients.events
         if not (answers := sum(event["type"] == "ok" for event in events)):
             return None
+        seconds = deadline.within(_HISTORY_SECONDS).check()
         judged = check_history(
-            events, self._history_model, time_limit=_HISTORY_SECONDS, max_memory=_HISTORY_BYTES
+            events, self._history_model, time_limit=seconds, max_memory=_HISTORY_BYTES
         )
         if judged.verdict is Verdict.VIOLATED:
-            return Violation(FailureKind.ANSWERS, LINEARIZABLE, "\n".join(judged.lines()))
+            text = "\n".join(judged.why or judged.lines())
+            shown_by = None if judged.wrong is None else clients.positions[judged.wrong] + 1
+            return Violation(FailureKind.ANSWERS, LINEARIZABLE, text, shown_by)
         if judged:
             result.answers += answers
             answered = {event["f"] for event in events if event["type"] == "ok"}

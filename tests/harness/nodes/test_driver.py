@@ -15,6 +15,7 @@ from quorate.harness.nodes.run import NodeRun
 from quorate.harness.nodes.schedule import NodeStep
 from quorate.harness.nodes.simulator import Environment, FaultMix, NodeSimulator
 from quorate.harness.nodes.timing import typical_timeout
+from quorate.harness.simulation.steps import CrashPoint
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 
@@ -138,6 +139,12 @@ def test_a_timer_fires_on_time_and_only_the_chosen_nodes_crash():
                 crashed.add((event.node, event.kind is EventKind.CRASH))
                 del due[event.node]
     assert crashed == {("b", True), ("b", False)}
+
+
+def test_a_connection_delivers_what_was_sent_just_before_a_crash():
+    run = repeated({"connections": True}, [NodeStep(EventKind.TIMEOUT, "a", cut=CrashPoint(2))])
+    at_peer = [event.kind.value for event, *_ in run.history if event.node == "b"]
+    assert at_peer == ["start", "deliver", "disconnect"]
 
 
 def test_a_request_can_be_limited_to_one():

@@ -121,3 +121,30 @@ def test_the_seed_decides_the_campaign():
 def test_the_time_limit_is_named():
     result = run_campaign(attached(), {}, deadline=Deadline(0))
     assert (result.is_late, result.runs) == (True, 0)
+
+
+def test_a_later_error_loses_no_failure(monkeypatch):
+    def spoil(result):
+        if result.failures:
+            monkeypatch.setattr(Replica, "state", lambda _: {"version": "text"})
+
+    result = run_campaign(attached("takes_any"), {}, runs=40, on_progress=spoil)
+    (failure,) = result.failures
+    assert "version" in result.error
+    assert not failure.is_shrunk
+
+
+def test_wrong_answers_are_named_by_their_requests_and_end_the_drawing():
+    result = run_campaign(attached("stale_reads"), {}, stops_at_first=True, shrinks=False)
+    (failure,) = result.failures
+    (answer,) = failure.history[-1].reaction.answers
+    assert f"#{answer.id}" in failure.text
+
+
+def test_a_saved_crash_is_skipped_once_the_options_forbid_it(monkeypatch):
+    flaw = "deaf_after_restart"
+    (failure,) = run_campaign(attached(flaw), {}, stops_at_first=True, shrinks=False).failures
+    monkeypatch.setattr(Replica, "options", {"restarts": False})
+    result = repeat_schedule(attached(flaw), failure.schedule, failure.name)
+    assert result.skipped_steps
+    assert not result.failures
