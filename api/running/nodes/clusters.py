@@ -96,6 +96,8 @@ class ClusterPlan:
         largest = max(wanted.values(), default=1)
         if self.has_room_for(trace) and (largest == 1 or largest == max(self.sizes.values())):
             return {}
+        if self.options.updated(self.system.options()).colocated:  # Each host has all its roles.
+            wanted = dict.fromkeys(wanted, largest)
         changes = {name: size for name, size in wanted.items() if size != self.sizes[name]}
         return changes if self.fixed.isdisjoint(changes) else {}
 

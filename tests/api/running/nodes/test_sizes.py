@@ -1,0 +1,13 @@
+"""The cluster that a trace gets."""
+
+from quorate.api.catalog.registry import find
+from quorate.api.running.nodes.clusters import planned
+from quorate.implementations.paxos.nodes import PaxosNode
+from quorate.traces.trace import Trace, TraceMeta
+
+
+def test_colocated_roles_grow_together():
+    plan = planned(find("paxos-system"), "code", PaxosNode.system())
+    meta = TraceMeta("paxos-system", parameters={"acceptors": 4, "proposers": 1, "learners": 1})
+    trace = Trace((), ((),), (), meta)
+    assert plan.sizes_for(trace) == {"acceptors": 4, "proposers": 4, "learners": 4}
