@@ -6,7 +6,8 @@ from quorate.implementations.paxos.nodes import PaxosNode
 from quorate.traces.trace import Trace, TraceMeta
 
 
-def test_colocated_roles_grow_together():
+def test_colocated_roles_grow_together(monkeypatch):
+    monkeypatch.setattr(PaxosNode, "options", {"colocated": True})
     plan = planned(find("paxos-system"), "code", PaxosNode.system())
     meta = TraceMeta("paxos-system", parameters={"acceptors": 4, "proposers": 1, "learners": 1})
     trace = Trace((), ((),), (), meta)
