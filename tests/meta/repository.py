@@ -30,7 +30,7 @@ MAX_VOCABULARY = 60  # of the library, the language, or a core with its events a
 
 EVERYTHING = None
 SHARED = {"runtime", "runtime.contract", "runtime.event_log", "runtime.storage"}
-ADAPTERS = {"adapter", "adapters", "log_map", "stress", "wire"}
+ADAPTERS = {"adapter", "adapters", "log_map", "nodes", "stress", "wire"}
 SPECS = {"support", "language", "traces"}
 LAYERS: dict[str, set[str] | None] = {
     "moved": set(),
