@@ -91,6 +91,8 @@ class SqliteDatabases:
             raise HostDied
         if len(args) <= _FACTORY and options.get("factory") in (None, sqlite_module().Connection):
             options["factory"] = _weakly_referable()
+        if not any(word in str(database) for word in (":memory:", "mode=memory", "mode=ro")):
+            self._loop.files.guard(os.fsdecode(database).removeprefix("file:"), None)
         connection = real(database, *args, **options)
         if (watcher := self.watcher()) is not None:
             watcher.opened.add(id(connection))

@@ -58,8 +58,8 @@ class FileWatcher:
         self.host: Callable[[], TaskGroup | None] = lambda: loop.hosts.owner(FILES)
         self.outside: dict[str, None] = {}
         """The lines at which hosts have written outside the run's folders."""
-        self.refuses_outside = False
-        """True if such a write raises PermissionError, and leaves the file as it is."""
+        self.guard: Callable[[str, int | None], None] = lambda path, folder: None
+        """Sees a path and its `dir_fd` before the file is changed. It raises to prevent that."""
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
@@ -131,6 +131,7 @@ class FileWatcher:
         above, name = os.path.split(os.fsdecode(path).rstrip("/"))
         if "__pycache__" in (name, os.path.basename(above)):
             return None
+        self.guard(os.fsdecode(path), folder)
         if (parent := self._inode(above or ".", folder)) is not None and not parent.path:
             return parent, name
         if folder is None and os.path.isdir(above := os.path.realpath(above)):
@@ -138,8 +139,6 @@ class FileWatcher:
                 return self.disk.root(above), name
             if self.host() is not None and above != "/dev":
                 self.outside[self.line()] = None
-                if self.refuses_outside:
-                    raise PermissionError(f"{name} is outside the folders of the run")
         return (parent, name) if parent is not None and name in parent.entries else None
 
     def _named(self, entry: Entry | None) -> Inode | None:
@@ -262,6 +261,8 @@ class FileWatcher:
     def truncate(self, real: Any, path: Any, length: int) -> None:
         """`os.truncate` and `os.ftruncate`."""
         inode = self._inode(path)
+        if not isinstance(path, int):
+            self.guard(os.fsdecode(path), None)
         text = self._before(f"the truncation of {inode}") if inode else ""
         real(path, length)
         if inode is not None:

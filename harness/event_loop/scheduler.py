@@ -192,6 +192,11 @@ class Scheduler:
     """True if the program has found that its schedule could not matter."""
     outcome: Any = None
     """Anything that the program wants to tell whoever started the run."""
+    on_poll: Callable[[float | None], None] | None = None
+    """Is told of each call that a busy loop may repeat, and may pause the thread.
+
+    It gets the time-out of a wait, or None for a reading of the clock or the taking of a lock.
+    """
 
     def __init__(self, chooser: DelayChooser) -> None:
         self.chooser = chooser
@@ -234,6 +239,8 @@ class Scheduler:
 
     def time(self, *, by_program: bool = True) -> float:
         """Read the monotonic clock."""
+        if by_program and self.on_poll is not None:
+            self.on_poll(None)
         self.is_timed |= by_program
         self.now += TICK
         return self.now

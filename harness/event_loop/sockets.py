@@ -255,6 +255,8 @@ class SocketEndpoint:
             raise _error(errno.EBADF)
         if not self.readiness() & flag:
             if self._timeout == 0 or flags & _DONTWAIT:
+                if (on_poll := self.network.scheduler.on_poll) is not None:
+                    on_poll(0)
                 raise _error(errno.EAGAIN)
             if not wait(self.network.scheduler, lambda: self.readiness() & flag, self._timeout):
                 raise TimeoutError("timed out")

@@ -135,6 +135,11 @@ class ThreadScheduler:
         self._imports = len(_IMPORTS)
         self._is_main_traced = False
 
+    @property
+    def is_importing(self) -> bool:
+        """True in the middle of an import, whose lock is a real one."""
+        return len(_IMPORTS) > self._imports
+
     def point(self, *, is_moment: bool = True) -> None:
         """Let others run first, if the schedule says so. No import is ever interrupted.
 
@@ -150,7 +155,7 @@ class ThreadScheduler:
             if self.streak > _LAST_POINTS:
                 self.streak = 0
                 raise RunAborted if thread is None else SystemExit
-        elif self.tracer and self.alive and len(_IMPORTS) <= self._imports:
+        elif self.tracer and self.alive and not self.is_importing:
             self.preempted += 1
             try:
                 if service and service.at_moment and thread and is_moment:
@@ -445,6 +450,8 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
     thread = local.thread
     threads = local.threads
     passed = False
+    if scheduler.on_poll is not None:
+        scheduler.on_poll(deadline - scheduler.now)
     if (host := _mortal_host()) is not None and host.before_wait is not None and not until():
         host.before_wait(f"as it waits ({caller()})")
         until = partial(_has_come_or_died, until, host)
@@ -688,6 +695,8 @@ class SimulatedLock:
         scheduler = here.scheduler
         if scheduler is None or (timeout != -1 and (timeout < 0 or not blocking)):  # it raises
             return bool(real.acquire(blocking, timeout))
+        if scheduler.on_poll is not None:
+            scheduler.on_poll(None)
         deadline = math.inf if timeout < 0 else scheduler.now + timeout
         while not real.acquire(False):
             if not (blocking and _wait_for(scheduler, self._is_free, deadline - scheduler.now)):

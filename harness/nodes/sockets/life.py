@@ -42,8 +42,10 @@ from ..events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, Outgoing,
 from ..output import NodeOutput
 from ..panics import glue_error, is_glue_mistake, panic_text
 from .calls import BUGS, NodeCalls
+from .folders import NodeFolders
 from .imports import PrivateModules
 from .network import ClusterNetwork, HostNetwork
+from .polling import TimeSlices
 
 TIMER = "timer"
 """The name of a node's earliest timer, sleep or time-out."""
@@ -86,6 +88,7 @@ class NodeLife:
         self._setup = setup
         self._network = network
         self._folder = folder
+        self._folders = NodeFolders(folder)
         self._remains = folder.with_name(f"{name}.remains")
         self._modules = modules
         self._output = NodeOutput(is_shown=setup.options.prints)
@@ -107,8 +110,9 @@ class NodeLife:
         run.hosts.on_point = lambda *_: self._pass_point()
         run.databases.watch(is_on=True)
         run.files.is_on = True
-        run.files.refuses_outside = True
-        folder.mkdir(exist_ok=True)
+        run.files.guard = self._guard
+        self._slices = TimeSlices(run.scheduler)
+        run.scheduler.on_poll = self._slices.charge
         run.files.disk.load(str(folder), run.files.disk.root(str(folder.parent)))
         self._run = run
         self._calls = NodeCalls(run, self._host, self._fail)
@@ -132,6 +136,7 @@ class NodeLife:
                 self._output,
                 warnings.catch_warnings(action="ignore"),  # The caller may make errors of them.
                 self._modules.installed(),
+                self._folders.entered(),
                 replaced(sys.modules["_signal"], "signal", lambda *_: 0),
                 replaced(atexit, "register", lambda function, *_, **__: function),
                 replaced(threading, "excepthook", threading.__excepthook__),
@@ -169,6 +174,9 @@ class NodeLife:
     def _begin(self, event: NodeEvent) -> None:
         scheduler = self._run.scheduler
         scheduler.now = max(scheduler.now, scheduler.began + event.now / 1000)
+        self._slices.begin_event()
+        if event.kind is not EventKind.TIMEOUT:
+            self._slices.note_activity()
         match event.kind:
             case EventKind.START:
                 self._calls.start(self._make_node)
@@ -223,6 +231,18 @@ class NodeLife:
         if self._is_over:
             raise HostDied
         self._reaction.points += 1
+        self._slices.note_activity()
+
+    def _guard(self, path: str, folder: int | None) -> None:
+        """End the test before the node changes a file that is not its own. Raises HostDied."""
+        if folder is not None:
+            disk = self._run.files.disk
+            inode = disk.find(os.fstat(folder))
+            path = os.path.join(disk.paths().get(inode, "/...") if inode else "/...", path)
+        if not self._folders.may_write(path):
+            what = f"{self._name} tries to write {path}, which other nodes and runs would see"
+            self._fail(UsageError(f"{what} ({caller()}): keep its files in `self.folder`"))
+            raise HostDied
 
     # -- exceptions --------------------------------------------------------------------------------
 
@@ -262,11 +282,6 @@ class NodeLife:
 
     def _raise_mistake(self) -> None:
         run = self._run
-        for line in run.files.outside:
-            raise UsageError(
-                f"{self._name} writes a file that other nodes and runs would see ({line}): "
-                "keep its files in `self.folder`"
-            )
         if self._mistake is not None:
             raise self._mistake
         if run.scheduler.ending is not None and not self._is_over:

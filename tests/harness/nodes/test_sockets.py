@@ -6,20 +6,26 @@ import json
 import mmap
 import os
 import pickle
+import queue
 import random
+import select
 import selectors
+import shutil
 import signal
 import socket
 import socketserver
 import sqlite3
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import xmlrpc.client
 import xmlrpc.server
 import zlib
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
 
 import pytest
 
@@ -212,9 +218,29 @@ def spin(*_):
         pass
 
 
-async def restless(_):
-    while True:
-        await asyncio.sleep(0)
+def restless(*_):
+    in_thread(restless)
+
+
+def dial(node):
+    with socket.socket() as client:
+        client.connect_ex(node.address)
+
+
+def polling(poll):
+    """A node that polls until a request has come, and then for one more second."""
+
+    def start(node):
+        node.socket = socket.socket(type=socket.SOCK_DGRAM)
+        node.socket.setblocking(False)
+        node.loop = asyncio.get_event_loop()
+        for is_over in (lambda: node.seen, lambda: time.time() > node.seen[0] + 1):
+            while not is_over():
+                with suppress(BlockingIOError, queue.Empty):
+                    poll(node)
+        node.seen = "done"
+
+    return observer_with(start=start, request=lambda node, _: node.seen.append(time.time()))
 
 
 def floods(node):
@@ -286,6 +312,64 @@ class TestCluster:
         with driven(observer_with(request=Streams.request)) as driver:
             driver.ask("a")
             assert driver.flush()[-1].state == {"seen": ["ConnectionRefusedError"]}
+
+    @pytest.mark.parametrize(
+        "poll",
+        [
+            lambda node: select.select([node.socket], [], [], 0),
+            lambda node: node.socket.recv(1),
+            lambda node: node.loop.run_until_complete(asyncio.sleep(0)),
+            lambda _: time.sleep(0),
+            lambda _: time.monotonic(),
+            lambda _: queue.Queue().get_nowait(),
+            dial,
+        ],
+    )
+    def test_a_thread_that_polls_lets_others_run_and_time_pass(self, poll):
+        with driven(polling(poll)) as driver:
+            driver.ask("a")
+            assert any(driver.fire("a").state == {"seen": "done"} for _ in range(50))
+        assert 900 < driver.clocks["a"] < 1200
+
+    def test_relative_paths_lead_into_the_folder(self, tmp_path, monkeypatch):
+        def start(node):
+            import beside_the_user  # noqa: F401
+
+            with tempfile.TemporaryDirectory() as scratch, open("log", "a") as log:
+                Path(scratch, "draft").touch()
+                log.write(node.name)
+            node.seen = (node.folder / "log").read_text()
+
+        (tmp_path / "beside_the_user.py").touch()
+        monkeypatch.chdir(tmp_path)
+        monkeypatch.syspath_prepend("")
+        with driven(observer_with(start=start), reimport=["beside_the_user"]) as driver:
+            driver.crash("a")
+            assert driver.start("a").state == {"seen": "aa"}
+            assert Path.cwd() == tmp_path
+        assert not (tmp_path / "log").exists()
+
+    @pytest.mark.parametrize(
+        "write",
+        [
+            lambda file: file.write_text("lost"),
+            lambda file: file.unlink(),
+            lambda file: file.rename("taken"),
+            lambda file: os.truncate(file, 0),
+            lambda file: shutil.rmtree(file.parent),
+            lambda file: file.with_name("new").mkdir(),
+            lambda file: sqlite3.connect(file.with_name("new")),
+            lambda file: os.symlink(file, "link") or Path("link").write_text("lost"),
+        ],
+    )
+    def test_a_refused_write_changes_nothing(self, write, tmp_path):
+        file = tmp_path / "precious"
+        file.write_text("kept")
+        node_class = observer_with(start=lambda _: write(file))
+        with pytest.raises(UsageError, match="a tries to write"), driven(node_class):
+            pass
+        assert list(tmp_path.iterdir()) == [file]
+        assert file.read_text() == "kept"
 
     def test_each_node_has_its_own_clock(self):
         with driven(Sleeper) as driver:
@@ -411,15 +495,6 @@ class TestCluster:
         monkeypatch.setattr(life, "MOST_TURNS", 500)
         with pytest.raises(UsageError, match=message), driven(observer_with(**members)) as driver:
             driver.ask("a")
-
-    @pytest.mark.parametrize("harm", [lambda file: file.write_text(""), lambda file: file.unlink()])
-    def test_a_file_outside_the_folder_stays_as_it_is(self, harm, tmp_path):
-        file = tmp_path / "log"
-        file.write_text("precious")
-        node = observer_with(start=lambda _: harm(file))
-        with pytest.raises(UsageError, match="keep its files in"), driven(node):
-            pass
-        assert file.read_text() == "precious"
 
     @pytest.mark.parametrize("method", ["start", "request", "state"])
     def test_an_endless_loop_is_ended(self, method, monkeypatch):
