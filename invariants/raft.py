@@ -10,9 +10,10 @@ paper; positions in a log count from 0. A committed entry counts as applied.
 
 from __future__ import annotations
 
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
 from ..language import (
+    CannotJudge,
     Map,
     Node,
     Nodes,
@@ -30,6 +31,9 @@ from ..language import (
     step_witness,
     witness,
 )
+
+_MOST_OWN_ENTRIES = 5
+"""More different entries in one term than this may be commands in an unknown encoding."""
 
 
 class ReplicatedLogSpec(Protocol):
@@ -56,6 +60,11 @@ class LogAndLeadersSpec(ReplicatedLogSpec, Protocol):
 
     def has_next_term(self) -> bool:
         """The instance's bounds leave room for one more election."""
+
+
+class _CommitHistory(ReplicatedLogSpec, Protocol):
+    most_committed: int
+    commit_term: int
 
 
 def has_prefix(spec: ReplicatedLogSpec, server: Node, other: Node, length: int) -> bool:
@@ -244,13 +253,15 @@ def one_vote_per_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool
     )
 
 
-def _has_crashed(spec: LogAndLeadersSpec) -> bool:
+def _has_lost_its_term(spec: LogAndLeadersSpec) -> bool:
     """A candidate may ask for votes while it saves its term, and lose that term in a crash."""
-    return spec.crashes > 0
+    if spec.crashes > 0:
+        raise CannotJudge("a vote was ahead of its candidate, which may have lost an unsaved term")
+    return False
 
 
 @named("VotesForCandidates")
-@for_nodes(unless=_has_crashed)
+@for_nodes(unless=_has_lost_its_term)
 @invariant
 def votes_for_candidates(spec: ReplicatedLogSpec) -> bool:
     """A server's vote is for a candidate that has reached the server's term (5.2).
@@ -367,20 +378,63 @@ def leaders_so_far(spec: LogAndLeadersSpec) -> None:
             spec.elected[spec.current_term[server]].add(server)
 
 
+_COMMIT_HISTORY = {"most_committed": int, "commit_term": int}
+
+
+@derives("most_committed", adds=_COMMIT_HISTORY)
+def commits_so_far(spec: _CommitHistory) -> None:
+    """An entry stays committed when the servers that knew so have crashed."""
+    spec.most_committed = max(spec.most_committed, *spec.commit_index.values())
+
+
+@derives("commit_term", adds=_COMMIT_HISTORY)
+def term_of_the_commit(before: _CommitHistory, spec: _CommitHistory) -> None:
+    """An entry was committed no later than in the term of the first server that knew so."""
+    if spec.most_committed > before.most_committed:
+        knowing = (s for s in spec.servers if spec.commit_index[s] == spec.most_committed)
+        spec.commit_term = min(spec.current_term[server] for server in knowing)
+
+
+@for_nodes(replaces="CommittedOnMajority")
+def _stays_on_majority(spec: ReplicatedLogSpec) -> bool:
+    """A majority keeps the entries whose commit is forgotten, and later leaders belong to it."""
+    if not committed_on_majority(spec):
+        return False
+    past = cast(_CommitHistory, spec)
+    length = past.most_committed
+    if length in spec.commit_index.values():
+        return True
+    keepers = {
+        a
+        for a in spec.servers
+        if is_quorum({b for b in spec.servers if has_prefix(spec, b, a, length)}, spec.servers)
+    }
+    return bool(keepers) and not any(
+        spec.leads(server) and spec.current_term[server] >= past.commit_term
+        for server in spec.servers
+        if server not in keepers
+    )
+
+
 @recovers
 def commits_again(before: LogAndLeadersSpec, spec: LogAndLeadersSpec) -> bool:
     """All running servers commit a new entry whose `value` is that of a client's request."""
     running = [server for server in spec.servers if spec.up[server]]
     committed = min((known_committed(spec, server) for server in running), default=0)
     settled = max(known_committed(before, server) for server in spec.servers)
-    return any(
-        _is_new_command(before, spec.log[running[0]][position], position)
-        for position in reversed(range(settled, committed))
-    )
+    entries = ((k, spec.log[running[0]][k]) for k in reversed(range(settled, committed)))
+    others: list[Any] = []
+    for position, entry in entries:
+        if any(position < len(log) and log[position] == entry for log in before.log.values()):
+            continue
+        if _is_command(entry):
+            return True
+        others.append(entry)
+    if len({entry for entry in others if entry.term == others[0].term}) > _MOST_OWN_ENTRIES:
+        raise CannotJudge("no committed entry shows a request's `value`: report commands decoded")
+    return False
 
 
-def _is_new_command(before: ReplicatedLogSpec, entry: Any, position: int) -> bool:
+def _is_command(entry: Any) -> bool:
     """An entry is a client's by its `value` or, in a spec without values, by a flag."""
-    if any(position < len(log) and log[position] == entry for log in before.log.values()):
-        return False
     return from_client(entry.value) if hasattr(entry, "value") else bool(entry.command)

@@ -55,7 +55,7 @@ from .process.declaration import point, process
 from .runtime.collections import Bag
 from .spec import Spec
 from .values.core import Node
-from .values.reported import from_client
+from .values.reported import CannotJudge, from_client
 
 if TYPE_CHECKING:
     from .instance import Instance, instantiate
@@ -103,6 +103,7 @@ __all__ = [
     "flaw",
     "for_nodes",
     "from_client",
+    "CannotJudge",
     "heal",
     "instantiate",
     "invariant",

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..base.kinds import NodeSort
 from .core import Node, Text, Value, singular
 from .tuples import field_names, has_fields
+
+
+class CannotJudge(Exception):
+    """Raised by a rule that cannot tell from the reports. The result gives its text as a doubt."""
 
 
 class Unknown(Text):
@@ -58,5 +63,16 @@ class OpaquePayload(Node):
 def from_client(payload: object) -> bool:
     """True for a payload that is or contains a client's value, and False for the code's own."""
     if isinstance(payload, OpaquePayload):
-        return re.search(rf"{singular(payload.sort.name)}\d", payload.name) is not None
+        name = re.compile(rf"{singular(payload.sort.name)}\d".encode())
+        return any(map(name.search, _readings(payload.name)))
     return payload is not None
+
+
+def _readings(text: str) -> Iterator[bytes]:
+    """A text, and the bytes that it may hold as a list of numbers, in hex or in base64."""
+    yield text.encode(errors="replace")
+    yield bytes(int(number) % 256 for number in re.findall(r"[0-9]{1,3}", text))
+    for digits in re.findall(r"(?:[0-9a-fA-F]{2})+", text):
+        yield bytes.fromhex(digits)
+    for word in re.findall(r"[A-Za-z0-9+/_-]+", text):
+        yield base64.urlsafe_b64decode(word + "A" * (-len(word) % 4))

@@ -44,6 +44,13 @@ class ObservedState:
     reads: Mapping[str, set[str]]
     """The names that each rule has read when it last ran."""
 
+    def give_up(self, names: Collection[str], gap: Gap) -> None:
+        """Leave some derived variables without a value, while this state is being made."""
+        for name in self.values.keys() & names:
+            self.gaps = {**self.gaps, name: gap}
+            self.changed.add(name)
+            del self.values[name]
+
 
 class DerivedHistory:
     """Runs the rules of a spec. A variable that is reported needs none."""
@@ -55,12 +62,25 @@ class DerivedHistory:
         self._ever_read: dict[str, set[str]] = {name: set() for name in self._rules}
         self.triggers = {trigger for rule in self._rules.values() for trigger in rule.on}
         self.derivable = {name for rule in self._rules.values() for name in rule.variables}
+        self._choices = semantics.initial_choices if self._rules else [{}]
+        self.chosen = set(self._choices[0])
+        """The variables that have several initial values."""
 
     def start(self, observation: Observation) -> ObservedState:
-        """The state before all events."""
+        """The state before all events. Derived variables start as fits the reported ones."""
         variables = self._semantics.variables
         values = {name: variables[name].initial for name in variables if name in self.derivable}
-        return ObservedState(observation, values | dict(observation.reported), set(), {}, {})
+        reported = observation.reported
+        state = ObservedState(observation, values | dict(reported), set(), {}, {})
+        shown = self.chosen.intersection(reported)
+        for name in (self.chosen & self.derivable) - shown:
+            fitting = {c[name] for c in self._choices if all(c[x] == reported[x] for x in shown)}
+            if len(fitting) == 1:
+                state.values[name] = fitting.pop()
+            else:
+                error = f"the first reports do not tell which initial value `{name}` has"
+                state.give_up([name], Gap(error=error))
+        return state
 
     def after(self, before: ObservedState, observation: Observation) -> ObservedState:
         """The next state."""
@@ -105,9 +125,7 @@ class DerivedHistory:
         state.reads = {**state.reads, name: result.read}
         self._ever_read[name] |= result.read
         if result.gap:
-            state.gaps = {**state.gaps, **dict.fromkeys(kept, cause_of(result.gap, state))}
-            for variable in kept:
-                del state.values[variable]
+            state.give_up(kept, cause_of(result.gap, state))
         elif rule.takes_before and result.read.isdisjoint(state.changed):
             return ()
         else:
@@ -115,6 +133,11 @@ class DerivedHistory:
             state.values.update({variable: result.value[variable] for variable in kept})
         state.changed.update(kept)
         return kept
+
+    def read_with(self, names: Collection[str]) -> set[str]:
+        """The names that some rule reads along with one of these."""
+        reads = (read for read in self._ever_read.values() if not read.isdisjoint(names))
+        return set().union(*reads)
 
     def with_sources(self, names: Collection[str], state: ObservedState | None = None) -> set[str]:
         """Some names, and those from which they are derived in a state, or else have ever been."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import inspect
 from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import cached_property, partial
 from typing import Any
 
 from ....support.annotations import signature_of
@@ -20,9 +21,10 @@ from ...declare.code_rules import DerivesMark, ForNodesMark, RecoversMark, rule_
 from ...declare.declarations import given_name, mark_of
 from ...declare.members import DeclarationError, DeclarationErrors
 from ...instance import Instance
+from ...semantics import SAFETY
 from ...values.core import Value
 from ...values.labels import Trap
-from ...values.reported import UNKNOWN
+from ...values.reported import UNKNOWN, CannotJudge
 from .. import observable
 from .containers import MapDecoder, RecordDecoder, SequenceDecoder, UnionDecoder
 from .decoders import DecoderFactory
@@ -105,7 +107,11 @@ class ReportedClass:
         self.design_claims = list(machine.rules.refinements)
         self.rules: dict[str, DerivationRule] = {}
         self.goals: dict[str, str] = {}
-        initial = self._initial_objects()
+        with machine.entered():
+            self._starts = [x for x in machine.initial_states() if not isinstance(x, Trap)]
+        if not self._starts:
+            raise UsageError("the spec has no initial state")
+        initial = self._objects_of(self._starts[0])
         for name in program.names:
             self._add_variable(name, initial.pop(name, None))
         self._add_functions()
@@ -118,13 +124,21 @@ class ReportedClass:
         for name, attribute in (constants | self._replacements | lazy).items():
             setattr(self._view, name, attribute)
 
-    def _initial_objects(self) -> dict[str, Any]:
+    def _objects_of(self, state: Any) -> dict[str, Any]:
         with self._machine.entered():
-            starts = [x for x in self._machine.initial_states() if not isinstance(x, Trap)]
-            if not starts:
-                raise UsageError("the spec has no initial state")
-            live, _ = self._machine.objects.live(starts[0])
+            live, _ = self._machine.objects.live(state)
             return dict(self._machine.objects.complete(live))
+
+    @cached_property
+    def initial_choices(self) -> Sequence[Values]:
+        """See `ReportedSemantics`."""
+        names = self._program.names
+        states = [
+            {name: _initial_value(self._decoders[name], objects.get(name)) for name in names}
+            for objects in map(self._objects_of, self._starts)
+        ]
+        chosen = [name for name in names if any(s[name] != states[0][name] for s in states)]
+        return [{name: state[name] for name in chosen} for state in states]
 
     def _decoder(self, name: str, declared: DeclaredType, initial: Any = None) -> Decoder:
         context = VariableContext(name, self._style, self._ranges)
@@ -138,16 +152,17 @@ class ReportedClass:
                 hint = self._program.inferred(self._program.spec, name)
                 declared = self._program.hints.read(hint or Any, variable.owner)
         decoder = self._decoder(name, declared, initial)
-        try:
-            value = decoder.decode(initial)
-        except (WrongReport, RecursionError):  # Python does not hold a spec to its annotations.
-            value = UNKNOWN
-        self._declare(name, decoder, value, variable.durability)
+        self._declare(name, decoder, _initial_value(decoder, initial), variable.durability)
 
     def _declare(self, name: str, decoder: Decoder, value: Value, durability: Durability) -> None:
         self._decoders[name] = decoder
         keys = tuple(decoder.keys) if isinstance(decoder, MapDecoder) else ()
-        self.variables[name] = ReportedVariable(value, durability is Durability.VOLATILE, keys)
+        is_volatile = durability is Durability.VOLATILE
+        after_crash: Value = UNKNOWN
+        if is_volatile:
+            with self._machine.entered():
+                after_crash = _initial_value(decoder, self._program.initial([name])[name])
+        self.variables[name] = ReportedVariable(value, is_volatile, keys, after_crash)
 
     def _add_functions(self) -> None:
         claims = {name: claim.function for name, claim in self._machine.rules.claims.items()}
@@ -291,6 +306,35 @@ class ReportedClass:
 
     def truth(self, name: str, states: Sequence[Values]) -> Evaluation:
         """See `ReportedSemantics`."""
+        self._ranges.comparisons.deciding = ""
+        result = self._truth(name, states)
+        if not self._ranges.comparisons.deciding:
+            return result
+        is_safety = name in self.claims and self.claims[name].kind in SAFETY
+        if result.value != is_safety:  # A broken limit stands, and so does a goal that is met.
+            return result
+        return self._confirmed(result, partial(self._truth, name, states), "it")
+
+    def _confirmed(
+        self, result: Evaluation, evaluate: Callable[[], Evaluation], subject: str
+    ) -> Evaluation:
+        """A result, or a gap if a comparison with a bound has hidden what would change it."""
+        comparisons = self._ranges.comparisons
+        if result.gap or not comparisons.deciding:
+            return result
+        comparisons.are_wide = True
+        wide = evaluate()
+        comparisons.are_wide = False
+        read = result.read | wide.read
+        if wide.value == result.value:
+            return Evaluation(result.value, read)
+        error = (
+            f"{subject} compares with `{comparisons.deciding}`, and has another result for the "
+            "values beyond that bound: leave the comparison out"
+        )
+        return Evaluation(None, read, Gap(error=error))
+
+    def _truth(self, name: str, states: Sequence[Values]) -> Evaluation:
         read: set[str] = set()
         views = [self._view(values, read, False) for values in states]
         try:
@@ -302,6 +346,13 @@ class ReportedClass:
         self, rule: str, states: Sequence[Values], action: str, arguments: Mapping[str, object]
     ) -> Evaluation:
         """See `ReportedSemantics`."""
+        self._ranges.comparisons.deciding = ""
+        evaluate = partial(self._derived, rule, states, action, arguments)
+        return self._confirmed(evaluate(), evaluate, f"the rule {self._functions[rule].__name__}")
+
+    def _derived(
+        self, rule: str, states: Sequence[Values], action: str, arguments: Mapping[str, object]
+    ) -> Evaluation:
         read: set[str] = set()
         views = [self._view(values, read, True) for values in states]
         function = self._functions[rule]
@@ -335,11 +386,18 @@ class ReportedClass:
 _FAILURES = Exception, ActionDisabled, NotReported, RangeTooWide
 
 
+def _initial_value(decoder: Decoder, initial: Any) -> Value:
+    try:
+        return decoder.decode(initial)
+    except (WrongReport, RecursionError):  # Python does not hold a spec to its annotations.
+        return UNKNOWN
+
+
 def _gap_of(error: BaseException, subject: str) -> Gap:
     match error:
         case NotReported():
             return Gap(lacking=frozenset(error.args))
-        case RangeTooWide():
+        case RangeTooWide() | CannotJudge():
             return Gap(error=str(error))
         case WrongReport():
             return Gap(error=f"{subject} stores a value of the wrong type: {error}")

@@ -43,6 +43,8 @@ class ReportedVariable(NamedTuple):
     initial: Value
     is_volatile: bool
     keys: tuple[Value, ...]
+    after_crash: Value
+    """The declared value of a volatile variable, which a start step may have replaced."""
 
 
 class ReportedClaim(NamedTuple):
@@ -81,6 +83,10 @@ class ReportedSemantics(Protocol):
     @property
     def variables(self) -> Mapping[str, ReportedVariable]:
         """The variables of the spec, and those that its rules add."""
+
+    @property
+    def initial_choices(self) -> Sequence[Values]:
+        """The initial states, with only the variables in which they differ."""
 
     @property
     def actions(self) -> Mapping[str, Kind]:

@@ -7,6 +7,7 @@ import inspect
 import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from itertools import pairwise
 from types import CodeType
 from typing import Any
@@ -23,6 +24,15 @@ class RangeTooWide(BaseException):
     """A claim loops over a range that cannot cover the reports. A spec cannot catch it."""
 
 
+@dataclass
+class Comparisons:
+    """The value that widened parameters have in comparisons."""
+
+    are_wide: bool = False
+    deciding: str = ""
+    """The last parameter whose two values have compared differently."""
+
+
 class WidenedInt:
     """An int parameter that reports have exceeded, or the result of arithmetic on one.
 
@@ -30,7 +40,8 @@ class WidenedInt:
     `len(queue) <= capacity` must not become true by widening.
     """
 
-    def __init__(self, name: str, given: Any, wide: Any) -> None:
+    def __init__(self, name: str, given: Any, wide: Any, comparisons: Comparisons) -> None:
+        self.comparisons = comparisons
         self.name = name
         self.given = given
         self.wide = wide
@@ -50,14 +61,21 @@ class WidenedInt:
         return bool(self.given)
 
     def __neg__(self) -> WidenedInt:
-        return WidenedInt(self.name, -self.given, -self.wide)
+        return WidenedInt(self.name, -self.given, -self.wide, self.comparisons)
 
     def __hash__(self) -> int:
         return hash(self.given)
 
 
 def _comparison(compare: Callable[[Any, Any], Any]) -> Callable[[WidenedInt, Any], Any]:
-    return lambda self, other: compare(self.given, other)
+    def method(self: WidenedInt, other: Any) -> Any:
+        given = compare(self.given, other)
+        wide = compare(self.wide, other)
+        if given != wide:
+            self.comparisons.deciding = self.name
+        return wide if self.comparisons.are_wide else given
+
+    return method
 
 
 def _arithmetic(apply: Callable[[Any, Any], Any]) -> Callable[[WidenedInt, Any], Any]:
@@ -65,7 +83,8 @@ def _arithmetic(apply: Callable[[Any, Any], Any]) -> Callable[[WidenedInt, Any],
         given = apply(self.given, getattr(other, "given", other))
         if type(given) is not int:
             return given
-        return WidenedInt(self.name, given, apply(self.wide, getattr(other, "wide", other)))
+        wide = apply(self.wide, getattr(other, "wide", other))
+        return WidenedInt(self.name, given, wide, self.comparisons)
 
     return method
 
@@ -103,6 +122,7 @@ class Ranges:
         }
         self.parameters = dict(self.given)
         self.widened: set[str] = set()
+        self.comparisons = Comparisons()
         self._ever_exceeded: set[str] = set()
         self.outside: dict[str, str] = {}
         """For a variable, a sentence on a value beyond a bound that no parameter sets."""
@@ -129,7 +149,7 @@ class Ranges:
             given = self.given[name]
             wide = given + (excess + slope - 1) // slope
             if wide > getattr(self.parameters[name], "wide", given):
-                self.parameters[name] = WidenedInt(name, given, wide)
+                self.parameters[name] = WidenedInt(name, given, wide, self.comparisons)
                 self.widened.add(name)
                 self._ever_exceeded.add(name)
 

@@ -63,6 +63,7 @@ class ClaimMonitor:
         }
         self._watched = [event for event, k in _STEP_KINDS.items() if k in self._history.triggers]
         self._false_since: dict[str, int] = {}
+        self._ever_met: set[str] = set()
         self.muted: set[str] = set()
         """The claims not to evaluate."""
         self.wanted: set[str] = set()
@@ -83,6 +84,7 @@ class ClaimMonitor:
         self._cluster.begin()
         self._timeline = Timeline(self._cluster, self._history)
         self._crashed: set[str] = set()
+        self._touched: set[str] = set()
         self.broken: list[str] = []
         """All claims that the last event has left broken."""
         self.faults_end()
@@ -113,6 +115,8 @@ class ClaimMonitor:
         occurrences = self._occurrences(event)
         restarted = ""
         is_step = host not in cluster.silent
+        if not is_step and event.kind in (EventKind.DELIVER, EventKind.REQUEST):
+            self._touched.add(host)
         durable = cluster.shares[host].durable
         if event.kind is EventKind.CRASH or event.cut is not None:
             is_cut = event.kind is not EventKind.CRASH
@@ -125,6 +129,9 @@ class ClaimMonitor:
                 occurrences += self._crashes[host]
         elif recorded.reaction.state is not None:
             cluster.report(host, recorded.reaction.state)
+            if not is_step:
+                self._timeline.backdate(host, is_untouched=host not in self._touched)
+                self._tracker.forget_results()
             if host in self._crashed:
                 self._crashed.remove(host)
                 restarted = host
@@ -192,9 +199,10 @@ class ClaimMonitor:
         if gap:
             self._tracker.note(goal, cause_of(gap, self._timeline.now))
             return False
-        if not read.isdisjoint(self._timeline.uncertain):
-            return False
-        return not holds or not read.isdisjoint(self._timeline.now.observation.awaited)
+        if not holds or not read.isdisjoint(self._timeline.now.observation.awaited):
+            return True
+        self._ever_met.add(goal)
+        return False
 
     def is_lagging(self) -> bool:
         """True if a claim that may lag is false now, and is not muted."""
@@ -239,7 +247,9 @@ class ClaimMonitor:
             unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
             constant=tuple(sorted(constant & claimed)),
             has_progress_rule=bool(self._goals),
-            is_progress_judged=any(n not in lacking and n not in undefined for n in self._goals),
+            is_progress_judged=bool(
+                self._ever_met or set(self._goals).difference(lacking, undefined)
+            ),
         )
 
 

@@ -88,16 +88,33 @@ class ClusterShares:
     def crash(self, host: str, *, is_cut: bool) -> None:
         """Lose what is volatile or not durable. A cut event may have changed the rest unseen."""
         share = self.shares[host]
-        for name, value in share.values.items():
-            if self._semantics.variables[name].is_volatile and value is not UNKNOWN:
-                self._store(host, name, self._initial(host, name))
-            elif name in share.durable:
-                self._store(host, name, share.durable[name])
+        for name, value in {**share.durable, **self.wiped(host, share.values)}.items():
+            self._store(host, name, value)
         share.durable = {}
         share.reports = {}
         if is_cut:
             self._outdated.add(host)
             self._assemble_all()
+
+    def wiped(self, host: str, values: Named) -> Named:
+        """The volatile ones among a host's values, as a crash leaves them."""
+        return {
+            name: self._part(host, name, self._semantics.variables[name].after_crash)
+            for name, value in values.items()
+            if self._semantics.variables[name].is_volatile and value is not UNKNOWN
+        }
+
+    def with_present_share(self, reported: Named, host: str, names: Collection[str]) -> Named:
+        """An earlier state, with the values that a host has now for some variables."""
+        state = dict(reported)
+        for name in reported.keys() & self.shares[host].values.keys() & set(names):
+            key = self._keys[name].get(host)
+            if key is None:
+                state[name] = self.reported[name]
+            elif state[name] is not UNKNOWN:
+                entry = self.reported[name].get(key, _ABSENT)
+                state = dict(self.with_share(state, host, {name: entry}))
+        return state
 
     def with_share(self, reported: Named, host: str, values: Named) -> Named:
         """A state in which a host has other values."""
@@ -113,9 +130,11 @@ class ClusterShares:
         return state
 
     def _initial(self, host: str, name: str) -> Value:
-        initial = self._semantics.variables[name].initial
+        return self._part(host, name, self._semantics.variables[name].initial)
+
+    def _part(self, host: str, name: str, whole: Value) -> Value:
         key = self._keys[name].get(host)
-        return initial if key is None or initial is UNKNOWN else initial.get(key, _ABSENT)
+        return whole if key is None or whole is UNKNOWN else whole.get(key, _ABSENT)
 
     def _take(self, host: str, name: str, report: Any) -> None:
         if name not in self._keys:

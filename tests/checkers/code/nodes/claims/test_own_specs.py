@@ -16,6 +16,7 @@ from quorate.language import (
     action,
     at_most,
     between,
+    choose,
     crash,
     derives,
     each,
@@ -25,6 +26,7 @@ from quorate.language import (
     invariant,
     parameter,
     request,
+    start,
     step_property,
     timeout,
     volatile,
@@ -298,3 +300,90 @@ def test_rules_feed_each_other_and_one_that_raises_is_named():
 
 def test_rules_add_no_strings_for_a_check_to_try():
     assert not {"up", "crash_node"} & named_strings(CrashRestart)
+
+
+class Filtered(Spec):
+    ballots: int = parameter(2)
+    used: Set[Ballot] = empty()
+    total: int = 0
+
+    @derives("total")
+    def adds_up(self):
+        self.total = sum(ballot for ballot in self.used if ballot < self.ballots)
+
+    @invariant
+    def even(self):
+        return all(ballot % 2 == 0 for ballot in self.used if ballot < self.ballots)
+
+    @invariant
+    def small(self):
+        return self.total < 3
+
+
+@pytest.mark.parametrize(
+    ("ballot", "doubted"), [(0, set()), (4, {"small"}), (5, {"small", "even"})]
+)
+def test_a_filter_by_a_bound_is_named_if_it_hides_something(ballot, doubted):
+    cluster = Reporter(under_cpython(Filtered), others=["store"]).all_report(used=[ballot])
+    assert cluster.coverage().undefined.keys() == doubted
+
+
+class Token(Spec):
+    nodes: Nodes = parameter(3)
+    holds: Map[Node, bool] = volatile(each(False))
+    holders: Set[Node] = empty()
+    coin: bool = False
+
+    @start
+    def deal(self):
+        first = choose(self.nodes)
+        self.holds[first] = True
+        self.holders.add(first)
+        self.coin = choose([False, True])
+
+    @derives("holders")
+    def have_held(self):
+        self.holders |= {node for node in self.nodes if self.holds[node]}
+
+    @derives("coin", on=crash)
+    def flips(self):
+        self.coin = not self.coin
+
+    @invariant
+    def stays(self):
+        return len(self.holders) == 1
+
+    @invariant
+    def heads(self):
+        return self.coin
+
+
+@pytest.mark.parametrize("holder", [1, 2, 3])
+def test_the_first_reports_select_the_initial_state(holder):
+    cluster = Reporter(under_cpython(Token))
+    for host in 2, 3, 1:
+        assert not cluster.start(host, holds=host == holder)
+    for host in 1, 2, 3:
+        assert not cluster.crash(host)
+    assert cluster.start(holder % 3 + 1, holds=True) == ["stays"]
+    assert cluster.coverage().judged == ("stays",)
+    assert "initial value `coin`" in cluster.coverage().undefined["heads"]
+
+
+class Terms(Spec):
+    nodes: Nodes = parameter(2)
+    term: Map[Node, int] = each(0)
+    widest_gap: int = 0
+
+    @derives("widest_gap")
+    def gaps(self):
+        self.widest_gap = max(self.widest_gap, max(self.term.values()) - min(self.term.values()))
+
+    @invariant
+    def close(self):
+        return self.widest_gap < 2
+
+
+def test_history_keeps_nothing_that_was_assumed_of_a_silent_host():
+    cluster = Reporter(under_cpython(Terms)).all_report(term=5)
+    assert cluster.report(1, term=7) == ["close"]

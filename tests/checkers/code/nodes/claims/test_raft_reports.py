@@ -215,6 +215,35 @@ def test_a_cut_event_may_have_saved_and_sent_several_votes(term, vote, broken):
     cluster.cut(1)
     assert not cluster.start(1, current_term=term, voted_for=vote)
     assert cluster.report(2, role="leader") == broken
+    assert ("leaders-have-a-majority" in cluster.coverage().undefined) == (not broken)
+
+
+def test_a_leader_of_an_unsaved_term_has_not_led_the_term_before():
+    cluster = raft()
+    cluster.report(2, role="leader")
+    cluster.report(1, current_term=NotDurable(2, 1), role="leader")
+    assert not cluster.crash(1)
+
+
+@pytest.mark.parametrize(
+    ("commit_index", "third", "broken"),
+    [(1, [], ["CommittedOnMajority"]), (1, [A], []), (NotDurable(1, 0), [], [])],
+)
+def test_a_commit_outlives_the_only_server_that_knew_of_it(commit_index, third, broken):
+    cluster = raft()
+    cluster.report(2, log=[A])
+    cluster.report(3, log=third)
+    assert not cluster.report(1, role="leader", log=NotDurable([A], []), commit_index=commit_index)
+    assert cluster.crash(1) == broken
+
+
+@pytest.mark.parametrize(("term", "broken"), [(1, []), (3, ["CommittedOnMajority"])])
+def test_a_later_leader_needs_the_entries_whose_commit_is_forgotten(term, broken):
+    cluster = raft()
+    cluster.report(2, current_term=2, log=[C])
+    cluster.report(1, current_term=2, log=[C], commit_index=1)
+    assert not cluster.crash(1)
+    assert cluster.report(3, current_term=term, role="leader", log=[A]) == broken
 
 
 def test_the_election_model_derives_votes_and_leaders():
@@ -290,10 +319,31 @@ def test_a_vote_is_ahead_of_its_candidate_only_after_a_crash():
     cluster = raft()
     cluster.report(1, current_term=NotDurable(2, 1))
     cluster.report(2, current_term=2, voted_for=1)
+    assert not cluster.crash(3)
+    assert "VotesForCandidates" in cluster.coverage().judged
     assert not cluster.crash(1)
+    assert "unsaved term" in cluster.coverage().undefined["VotesForCandidates"]
 
 
-@pytest.mark.parametrize("command", ["value12", {"set": "value12"}])
+def test_unreadable_commands_are_a_doubt_and_a_no_op_in_each_term_is_no_progress():
+    def unsettled(log):
+        cluster.begin()
+        cluster.all_report(**FOLLOWER).faults_end()
+        return cluster.all_report(log=log).all_report(commit_index=len(log)).unsettled()
+
+    cluster = raft()
+    assert unsettled([[term, f"no-op {term}"] for term in range(1, 9)])
+    assert not unsettled([[1, f"digest {number}"] for number in range(8)])
+    assert not cluster.coverage().is_progress_judged
+    assert not unsettled([A])
+    assert cluster.coverage().is_progress_judged
+    assert "decoded" in cluster.coverage().undefined["commits_again"]
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["value12", {"set": "value12"}, {"data": "/3ZhbHVlMTI="}, b"value12".hex(), list(b"value12")],
+)
 def test_progress_is_a_new_command_that_all_commit(command):
     cluster = raft().all_report(log=[A])
     cluster.faults_end()
