@@ -387,9 +387,13 @@ class Model:
         return {entry.name: entry.package for entry in entries if entry.package}
 
 
-def needs_adapter(name: str) -> UsageError:
+class AdapterNeeded(UsageError):
+    """Free nodes were given where only a step-by-step adapter can run."""
+
+
+def needs_adapter(name: str) -> AdapterNeeded:
     """The error of a command that cannot run free nodes."""
-    return UsageError(
+    return AdapterNeeded(
         f"{name} has free nodes, but this needs a step-by-step adapter: test the nodes with "
         "`quorate conform`, or steer them along a trace with `quorate replay`"
     )
@@ -409,7 +413,13 @@ def _made(name: str, code: Any) -> Any:
 @functools.lru_cache(maxsize=2)
 def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
     """Share one process among all replays on a version; it ends when evicted from the cache."""
-    return RemoteAdapter(model, implementation, installed(package, version))
+    try:
+        return RemoteAdapter(model, implementation, installed(package, version))
+    except AdapterNeeded:
+        raise AdapterNeeded(
+            f"{implementation} has free nodes, but `bisect` and NAME@VERSION need a step-by-step "
+            f"adapter: install {package}=={version}, and test it with `--against {implementation}`"
+        ) from None
 
 
 def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:

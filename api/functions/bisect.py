@@ -22,7 +22,7 @@ from ..calls import api_function
 from ..catalog.locations import located
 from ..catalog.objects import IN_MEMORY
 from ..catalog.packages import versions
-from ..catalog.registry import Model
+from ..catalog.registry import AdapterNeeded, Model
 from ..judging.bisection import BisectStepResult, BisectVerdict, VersionBisection
 from ..observer import progress_meter
 from ..progress import ProgressCallback
@@ -194,6 +194,8 @@ def _attempt(loaded: LoadedTrace, against: str) -> BisectStepResult:
     """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
         result = run(loaded, against, as_it_is=True)
+    except AdapterNeeded:
+        raise  # No other version would do better.
     except UsageError as error:
         return BisectStepResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
     if result.on == SPEC:

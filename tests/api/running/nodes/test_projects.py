@@ -11,6 +11,7 @@ import pytest
 from quorate import api
 from quorate.api.catalog.registry import find
 from quorate.api.running.replay import files_of
+from quorate.support.errors import UsageError
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 from quorate.tests.depth import by_depth
 
@@ -123,3 +124,12 @@ def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
     with pytest.raises(pytest.fail.Exception, match="reproduced: grows is broken"):
         replay_corpus(tmp_path, against=f"{glue}:Expires")
     assert replay_corpus(tmp_path, against=f"{glue}:Right") == 1
+
+
+def test_bisect_refuses_nodes_at_the_first_version(project, monkeypatch):
+    extend_manifest(entry("Expires", 'package = "counts"'))
+    monkeypatch.setattr("quorate.api.functions.bisect.versions", lambda _: ["1", "2", "3"])
+    monkeypatch.setattr("quorate.api.catalog.registry.installed", lambda *_: Path.cwd())
+    (found,) = api.check("tally", flaws=["expires"]).counterexamples
+    with pytest.raises(UsageError, match="has free nodes, but `bisect`"):
+        api.bisect(found, package="counts")
