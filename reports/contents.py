@@ -89,6 +89,13 @@ class ConformanceRow:
     same_node: bool = False
     tried: str = ""
     has_nodes: bool = False
+    replayed: str = ""
+    """The instance along whose counterexample free nodes have failed; empty for a campaign."""
+
+    @property
+    def key(self) -> str:
+        """The name of the row among those of its protocol."""
+        return f"{self.implementation}/{self.replayed}" if self.replayed else self.implementation
 
 
 @dataclass(frozen=True)

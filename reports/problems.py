@@ -239,11 +239,20 @@ def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
     """The claims that an implementation breaks, each with the address of a run that shows it."""
     found: dict[str, str] = {}
     for judged in (judged for code in protocol.code for judged in code.judged):
-        run = judged.instance if judged.readings else f"code/{judged.implementation}"
         case = _case_of(protocol, judged)
         names = [case.judged.violates or ""] if case and _follows(judged) else _broken(judged)
-        found |= dict.fromkeys(names, f"{protocol.name}/{run}")
+        found |= dict.fromkeys(names, _run_address(protocol, judged))
     return found
+
+
+def _run_address(protocol: ProtocolReport, judged: JobResult) -> str:
+    """The address of the run in which some code has failed."""
+    campaign = f"{protocol.name}/code/{judged.implementation}"
+    if not judged.readings:
+        return campaign
+    if isinstance(judged.evidence, NodeSummary):
+        return f"{campaign}/{judged.instance}"
+    return f"{protocol.name}/{judged.instance}"
 
 
 def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ReportedProblem:
@@ -253,9 +262,10 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
         told = f"{subject} fails: {first.headline}."
         if first.why:
             told = f"{subject} breaks the promise {promise(protocol, first.name)}."
-        run = judged.instance if judged.readings else f"code/{judged.implementation}"
         values = tuple(first.why.lines()) if first.why else ()
-        return ReportedProblem(weight, told, f"{protocol.name}/{run}", has_run=True, why=values)
+        return ReportedProblem(
+            weight, told, _run_address(protocol, judged), has_run=True, why=values
+        )
     driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."

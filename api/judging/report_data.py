@@ -107,7 +107,7 @@ def protocol_of(
         cases=cases,
         faults=tuple(_faults(model, cases)),
         assumptions=tuple(condition.text for condition in instance.assumptions),
-        conformed=tuple(_conformed(job) for job in judged if job.engine == ENGINE),
+        conformed=tuple(_conformed(job) for job in judged if _has_row(job)),
         code=tuple(implementations(judged)),
         untested=tuple(job for job in judged if job.is_untested),
         out_of_reach=tuple(
@@ -297,6 +297,11 @@ def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDe
             yield FaultDescription(kind.value, tuple(found))
 
 
+def _has_row(judged: JobResult) -> bool:
+    """True for a campaign, and for a failed replay on free nodes, which has a run of its own."""
+    return judged.engine == ENGINE or (isinstance(judged.evidence, NodeSummary) and judged.diverges)
+
+
 def _conformed(judged: JobResult) -> ConformanceRow:
     """An implementation that was driven through a state graph, with the run to a difference."""
     name = judged.implementation
@@ -334,7 +339,8 @@ def _conformed(judged: JobResult) -> ConformanceRow:
 
 
 def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
-    """A campaign on free nodes, with the run of its first failure."""
+    """A campaign or a replay on free nodes, with the run of its first failure."""
+    replayed = "" if judged.engine == ENGINE else judged.instance
     notes = [failure.headline for failure in test.failures] or [test.reason]
     shown = None
     for first in test.failures[:1]:
@@ -343,7 +349,7 @@ def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
         shown = replace(shown, command=first.replay or "", reasons=reasons)
     return ConformanceRow(
         implementation=judged.implementation,
-        instance=counted(len(test.hosts), "node"),
+        instance=replayed or counted(len(test.hosts), "node"),
         answer=test.verdict.value,
         edges=0,
         driven=0,
@@ -351,6 +357,7 @@ def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
         shown=shown,
         tried="" if test.tried in test.reason else test.tried,
         has_nodes=True,
+        replayed=replayed,
     )
 
 

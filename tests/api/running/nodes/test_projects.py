@@ -133,3 +133,10 @@ def test_bisect_refuses_nodes_at_the_first_version(project, monkeypatch):
     (found,) = api.check("tally", flaws=["expires"]).counterexamples
     with pytest.raises(UsageError, match="has free nodes, but `bisect`"):
         api.bisect(found, package="counts")
+
+
+def test_the_report_shows_the_run_of_the_code_for_a_failed_replay(project):
+    extend_manifest(FLAWED + entry("Overwrites"))
+    page = api.report(out=None, trials=0).page()
+    assert 'href="#tally/code/overwrites/expires">See it step by step' in page
+    assert page.count('id="tally/code/overwrites/expires"') == 1
