@@ -62,8 +62,8 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
         yield "Code", code.name, code.word, "code"
     for one in protocol.conformed:
         if one.shown:
-            link = f"code/{one.implementation}"
-            yield "Counterexample", f"code {one.implementation}", _run(one.shown), link
+            link = f"code/{one.key}"
+            yield "Counterexample", f"code {one.key}", _run(one.shown), link
 
 
 def _asked(case: ReportedInstance) -> Iterator[tuple[str, str, str, str]]:

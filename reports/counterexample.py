@@ -224,8 +224,9 @@ def _is_map(value: Value) -> bool:
 
 
 def _truth(properties: Sequence[PropertyOnTrace], number: int) -> str:
+    """A sign for each property. It is never empty, which stands for a step without a state."""
     words = {True: TRUE, False: FALSE, None: NONE}
-    return "".join(words[claim.values[number]] for claim in properties)
+    return "".join(words[claim.values[number]] for claim in properties) or NONE
 
 
 def _cells(state: Named) -> Iterator[tuple[str, Value]]:

@@ -185,7 +185,7 @@ def _fallen(shown: CounterexampleView, number: int) -> Iterator[str]:
     """The properties that a state or step violates, where the one before did not."""
     truth = shown.steps[number].truth
     before = shown.steps[number - 1].truth if number else ""
-    for index, value in enumerate(truth):
+    for index, value in enumerate(truth[: len(shown.properties)]):
         item = shown.properties[index]
         if value == FALSE != before[index : index + 1] and item.kind in BREAKABLE:
             yield item.name

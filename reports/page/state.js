@@ -109,6 +109,7 @@ const WORDS = { "+": "holds", "-": "violated", ".": "no value here" };
 const REACHED = { "+": "true here", "-": "not here", ".": "no value here" };
 
 function truthList(trace, number) {
+  if (!trace.properties.length) return "";
   const truth = trace.steps[number].truth;
   const before = number > 0 ? trace.steps[number - 1].truth : truth;
   const items = trace.properties.map((one, index) => {

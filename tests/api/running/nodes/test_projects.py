@@ -140,3 +140,4 @@ def test_the_report_shows_the_run_of_the_code_for_a_failed_replay(project):
     page = api.report(out=None, trials=0).page()
     assert 'href="#tally/code/overwrites/expires">See it step by step' in page
     assert page.count('id="tally/code/overwrites/expires"') == 1
+    assert 'data-truth=""' not in page  # The stepper would show no state for such a row.
