@@ -65,6 +65,9 @@ class LogAndLeadersSpec(ReplicatedLogSpec, Protocol):
 class _CommitHistory(ReplicatedLogSpec, Protocol):
     most_committed: int
     commit_term: int
+    is_learner: Map[Node, bool]
+    role: Map[Node, object]
+    up: Map[Node, bool]
 
 
 def has_prefix(spec: ReplicatedLogSpec, server: Node, other: Node, length: int) -> bool:
@@ -378,7 +381,7 @@ def leaders_so_far(spec: LogAndLeadersSpec) -> None:
             spec.elected[spec.current_term[server]].add(server)
 
 
-_COMMIT_HISTORY = {"most_committed": int, "commit_term": int}
+_COMMIT_HISTORY = {"most_committed": int, "commit_term": int, "is_learner": Map[Node, bool]}
 
 
 @derives("most_committed", adds=_COMMIT_HISTORY)
@@ -395,20 +398,30 @@ def term_of_the_commit(before: _CommitHistory, spec: _CommitHistory) -> None:
         spec.commit_term = min(spec.current_term[server] for server in knowing)
 
 
+@derives("is_learner", adds=_COMMIT_HISTORY)
+def learners_by_role(spec: _CommitHistory) -> None:
+    """A server in the role `learner` has no vote, even while it is down."""
+    for server in spec.servers:
+        if spec.up[server]:
+            spec.is_learner[server] = str(spec.role[server]).lower() == "learner"
+
+
 @for_nodes(replaces="CommittedOnMajority")
 def _stays_on_majority(spec: ReplicatedLogSpec) -> bool:
     """A majority keeps the entries whose commit is forgotten, and later leaders belong to it."""
-    if not committed_on_majority(spec):
-        return False
     past = cast(_CommitHistory, spec)
+    voters = {server for server in spec.servers if not past.is_learner[server]}
+
+    def is_on_majority(server: Node, length: int) -> bool:
+        copies = sum(has_prefix(spec, voter, server, length) for voter in voters)
+        return length == 0 or 2 * copies > len(voters)
+
+    if not all(is_on_majority(server, spec.commit_index[server]) for server in spec.servers):
+        return False
     length = past.most_committed
     if length in spec.commit_index.values():
         return True
-    keepers = {
-        a
-        for a in spec.servers
-        if is_quorum({b for b in spec.servers if has_prefix(spec, b, a, length)}, spec.servers)
-    }
+    keepers = {server for server in spec.servers if is_on_majority(server, length)}
     return bool(keepers) and not any(
         spec.leads(server) and spec.current_term[server] >= past.commit_term
         for server in spec.servers

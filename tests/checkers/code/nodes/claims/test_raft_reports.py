@@ -371,3 +371,14 @@ def test_log_matching_says_what_the_paper_says():
         same_term = (k for k in range(min(len(a), len(b))) if a[k].term == b[k].term)
         expected = all(a[: k + 1] == b[: k + 1] for k in same_term)
         assert log_matching(SimpleNamespace(servers=(0, 1), log=(a, b))) == expected
+
+
+@pytest.mark.parametrize(
+    ("role", "broken"), [("Learner", []), ("follower", ["CommittedOnMajority"])]
+)
+def test_a_majority_is_one_of_the_voters(role, broken):
+    cluster = raft()
+    cluster.report(2, role=role)
+    cluster.report(3, role=role)
+    cluster.crash(3)
+    assert cluster.report(1, current_term=1, role="leader", log=[A], commit_index=1) == broken
