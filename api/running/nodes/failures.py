@@ -101,8 +101,8 @@ def _headline(failure: NodeFailure) -> str:
 
 
 def _details(failure: NodeFailure, plan: ClusterPlan, tester: NodeTester) -> Iterator[str]:
-    if (claim := plan.model.properties.get(failure.name)) and claim.text:
-        yield claim.text
+    if failure.kind is FailureKind.CLAIM and (text := tester.monitor.text_of(failure.name)):
+        yield text
     lines = failure.text.splitlines()
     yield from lines[1:] if failure.kind is FailureKind.PANIC else lines
     if failure.kind is FailureKind.ANSWERS and not tester.options.is_timed:

@@ -173,7 +173,7 @@ class ReportedClass:
                     self._add_rule(function, mark)
                 case RecoversMark():
                     _require_states(function, (2,))
-                    self.goals[name] = (inspect.getdoc(function) or "").partition("\n")[0]
+                    self.goals[name] = _first_line(function)
                     self._tests[name] = _test_of(function, None)
                 case ForNodesMark(replaces=replaced) if replaced:
                     self._add_replacement(replaced, function, claims)
@@ -204,7 +204,7 @@ class ReportedClass:
             mark = ForNodesMark()
         if mark.lags and kind is not PropertyKind.ALWAYS:
             raise UsageError(f"{name} cannot lag, since it is no invariant")
-        self.claims[name] = ReportedClaim(kind, mark.lags)
+        self.claims[name] = ReportedClaim(kind, mark.lags, _first_line(function))
         function = self._replacements.get(name, function)
         self._functions[name] = function
         self._tests[name] = _test_of(function, mark.unless)
@@ -402,6 +402,10 @@ def _gap_of(error: BaseException, subject: str) -> Gap:
         case WrongReport():
             return Gap(error=f"{subject} stores a value of the wrong type: {error}")
     return Gap(error=f"{subject} raises {type(error).__name__}: {brief(str(error))}")
+
+
+def _first_line(function: Function) -> str:
+    return (inspect.getdoc(function) or "").partition("\n")[0]
 
 
 def _kind_of(function: Function) -> Any:

@@ -52,6 +52,7 @@ class ReportedClaim(NamedTuple):
 
     kind: PropertyKind
     lags: bool
+    text: str
 
 
 class DerivationRule(NamedTuple):

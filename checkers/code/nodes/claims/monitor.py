@@ -216,6 +216,10 @@ class ClaimMonitor:
                 return name
         return None
 
+    def text_of(self, claim: str) -> str:
+        """The sentence that explains a claim; empty if it has none."""
+        return self._semantics.claims[claim].text
+
     def read_by(self, claim: str, states: Sequence[Named]) -> list[Named]:
         """The variables that a claim reads at the end of this run: of one state, or of two."""
         count = 2 if self._semantics.claims[claim].kind.of_steps else 1
