@@ -60,6 +60,8 @@ class FileWatcher:
         """The lines at which hosts have written outside the run's folders."""
         self.guard: Callable[[str, int | None], None] = lambda path, folder: None
         """Sees a path and its `dir_fd` before the file is changed. It raises to prevent that."""
+        self.names_lines = True
+        """False if no operation will be shown. Finding its line takes longer than doing it."""
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
@@ -100,6 +102,8 @@ class FileWatcher:
 
     def line(self) -> str:
         """The program's line. For a library's job in a thread, that of the task which awaits it."""
+        if not self.names_lines:
+            return ""
         awaiting = [] if any(program_frames(sys._getframe())) else self.awaiting()
         return innermost_line(awaiting) if awaiting else caller()
 

@@ -14,8 +14,8 @@ from typing import Any
 from ....support.errors import UsageError
 from ...event_loop.set_order import number_module
 
-CompiledModules = dict[str, CodeType | None]
-"""The code of modules, by file."""
+CompiledModules = dict[str, SourceFileLoader]
+"""The loaders of the modules that some life has imported, by name."""
 
 
 def _is_within(module: str, packages: Sequence[str]) -> bool:
@@ -82,24 +82,23 @@ class PrivateModules:
         if not _is_within(name, self._packages):
             return None
         self._names.add(name)
+        if (loader := self._compiled.get(name)) is not None:
+            return importlib.util.spec_from_file_location(name, loader.path, loader=loader)
         others = (finder for finder in sys.meta_path if finder is not self)
         spec = next(filter(None, (finder.find_spec(name, path, target) for finder in others)), None)
         if spec is not None and type(spec.loader) is SourceFileLoader:
-            spec.loader = _Loader(name, spec.loader.path, self._compiled)
+            spec.loader = self._compiled[name] = _Loader(name, spec.loader.path)
         return spec
 
 
 class _Loader(SourceFileLoader):
     """Compiles a file only once, and gives the objects of its classes a fixed order in sets."""
 
-    def __init__(self, name: str, path: str, compiled: CompiledModules) -> None:
-        super().__init__(name, path)
-        self._compiled = compiled
+    _code: CodeType | None = None
 
     def get_code(self, fullname: str) -> CodeType | None:
-        if self.path not in self._compiled:
-            self._compiled[self.path] = super().get_code(fullname)
-        return self._compiled[self.path]
+        self._code = self._code or super().get_code(fullname)
+        return self._code
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)

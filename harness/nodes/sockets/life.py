@@ -110,6 +110,7 @@ class NodeLife:
         run.hosts.on_point = lambda *_: self._pass_point()
         run.databases.watch(is_on=True)
         run.files.is_on = True
+        run.files.names_lines = False
         run.files.guard = self._guard
         self._slices = TimeSlices(run.scheduler)
         run.scheduler.on_poll = self._slices.charge
