@@ -10,6 +10,7 @@ import math
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import cached_property
 from heapq import heappop, heappush
 from itertools import count
 from random import Random
@@ -104,6 +105,7 @@ class NodeSimulator:
         self._datagrams = self._links(mix.faults)
         self._streams = self._links(replace(mix.faults, loss=0, stale=0))
         self._connections: dict[tuple[str, str], None] = {}
+        self._stalled_until: dict[tuple[str, str], float] = {}
         self._changes: Counter[tuple[str, ...]] = Counter()
         self._serving = ""
         self._requests = 0
@@ -228,6 +230,7 @@ class NodeSimulator:
             again = self._datagrams.copy(letter, int(self._now))
         elif (
             (sender, to) in self._datagrams.severed
+            or self._now < self._stalled_until.get((sender, to), 0)
             or not run.nodes[to].is_up
             or run.next_in_line(envelope) is not envelope
         ):
@@ -239,6 +242,21 @@ class NodeSimulator:
                 EventKind.DELIVER, to, peer=sender, origin=envelope.origin, again=again, cut=cut
             )
         )
+        if envelope.stream is not None and run.changed:
+            self._stall(sender, to)
+
+    def _stall(self, sender: str, to: str) -> None:
+        """Maybe hold a connection up, so that a node acts on one message without the next."""
+        if self._stall_chance and self._random.random() < self._stall_chance:
+            self._count("connections stalled")
+            self._stalled_until[sender, to] = self._now + self._random.uniform(0.2, 0.7) * TIMEOUT
+
+    @cached_property
+    def _stall_chance(self) -> float:
+        is_prompt = NetworkGuarantee.BOUNDED_DELAY in self._run.needs
+        if is_prompt or self._mix.faults == NO_FAULTS:
+            return 0
+        return self._random.choice((0, 0.3, 0.5, 0.7))
 
     # Timers and requests
 
