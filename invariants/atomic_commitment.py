@@ -14,6 +14,7 @@ from __future__ import annotations
 from typing import Protocol
 
 from ..language import (
+    Map,
     Node,
     Set,
     always_possible,
@@ -24,7 +25,9 @@ from ..language import (
     step_property,
     witness,
 )
+from ..models.atomic_commit import three_phase_sites as quorum
 from ..models.atomic_commit import three_phase_system as three
+from ..models.atomic_commit import two_phase_forwarding as forwarding
 from ..models.atomic_commit import two_phase_system as two
 
 
@@ -234,3 +237,42 @@ def three_phase_ends(
     """Every site that has joined the transaction decides, unless all sites have failed."""
     waiting = {three.State.UNCERTAIN, three.State.PREPARED}
     return waiting.isdisjoint([spec.coordinator, *spec.state.values()]) or not spec.tolerated()
+
+
+@derives("vote")
+def forwarding_votes(spec: forwarding.TwoPhaseCommitForwarding) -> None:
+    """A participant has voted Yes if it becomes uncertain."""
+    for participant in spec.participants:
+        if spec.phase[participant] is forwarding.Phase.UNCERTAIN:
+            spec.vote[participant] = two.Vote.YES
+
+
+@derives("up", on="crash_node")
+def forwarding_failures(spec: forwarding.TwoPhaseCommitForwarding, participant: Node) -> None:
+    """A participant counts as down after any crash."""
+    spec.up[participant] = False
+
+
+@recovers
+def forwarding_ends(
+    before: forwarding.TwoPhaseCommitForwarding, spec: forwarding.TwoPhaseCommitForwarding
+) -> bool:
+    """Every participant that has never crashed decides."""
+    return all(decided(spec, p) or not spec.up[p] for p in spec.participants)
+
+
+@derives("vote", adds={"view": Map[Node, Set[Node]]})
+def quorum_votes(spec: quorum.QuorumCommit) -> None:
+    """A site has voted Yes if it becomes uncertain.
+
+    Sites report as `view` the members of the latest election that they have led.
+    """
+    for site in spec.sites:
+        if spec.state[site] is quorum.State.UNCERTAIN:
+            spec.vote[site] = quorum.Vote.YES
+
+
+@recovers
+def quorum_commit_ends(before: quorum.QuorumCommit, spec: quorum.QuorumCommit) -> bool:
+    """Every site that has joined the transaction decides."""
+    return all(spec.decided(s) or spec.state[s] is quorum.State.INITIAL for s in spec.sites)

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import always_possible, eventually, eventually_always, invariant, named
+from ..language import (
+    always_possible,
+    eventually,
+    eventually_always,
+    for_nodes,
+    invariant,
+    is_quorum,
+    named,
+)
 from ..models.atomic_commit.three_phase_sites import State
 
 if TYPE_CHECKING:
@@ -80,6 +88,13 @@ def quorum_never_blocks(spec: QuorumThreePhaseCommit) -> bool:
     return not any(
         spec.follows(s, s) and spec.in_quorum(s) and spec.left_alone(s) for s in spec.sites
     )
+
+
+@for_nodes(replaces="quorum_never_blocks")
+def no_quorum_is_given_up(spec: QuorumThreePhaseCommit) -> bool:
+    """No leader ends an election of a quorum without an attempt or a decision."""
+    view = spec.view  # type: ignore[attr-defined]  # `quorum_votes` adds it.
+    return not any(spec.follows(s, s) and is_quorum(view[s], spec.sites) for s in spec.sites)
 
 
 @always_possible(repairs=False)

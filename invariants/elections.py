@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import eventually, eventually_always, invariant, is_quorum, named
+from ..language import eventually, eventually_always, invariant, is_quorum, named, recovers
 
 if TYPE_CHECKING:
     from ..models.leader_election.bully import Bully
@@ -104,3 +104,10 @@ def election_settles(spec: Election) -> bool:
     """A quorum does not look for a leader for ever."""
     looking = {server for server in spec.servers if spec.vote[server] is not None}
     return not is_quorum(looking, spec.servers)
+
+
+@recovers
+def election_ends(before: Election, spec: Election) -> bool:
+    """A quorum has settled on a leader."""
+    settled = {server for server in spec.servers if spec.elected[server] is not None}
+    return is_quorum(settled, spec.servers)

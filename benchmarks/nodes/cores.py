@@ -26,9 +26,9 @@ from ...harness.nodes.base import FreeNode
 from ...implementations.multi_paxos.nodes import MultiPaxosNode
 from ...implementations.paxos.nodes import PaxosNode
 from ...implementations.raft.nodes import LeasingNode, RaftNode, ReconfiguringNode
-from ...implementations.three_phase_commit.nodes import ThreePhaseNode
-from ...implementations.two_phase_commit.nodes import TwoPhaseNode
-from ...implementations.zab.nodes import OracleNode, ZabNode
+from ...implementations.three_phase_commit.nodes import QuorumNode, ThreePhaseNode
+from ...implementations.two_phase_commit.nodes import ForgettingNode, ForwardingNode, TwoPhaseNode
+from ...implementations.zab.nodes import ElectionNode, OracleNode, ZabNode
 from ...traces.trace import Setting
 
 FAMILIES = ("raft", "paxos", "zab", "atomic_commit")
@@ -47,19 +47,23 @@ NODES: Mapping[str, type[FreeNode]] = {
     "two-phase-commit-system": TwoPhaseNode,
     "two-phase-commit-backup": TwoPhaseNode,
     "three-phase-commit-system": ThreePhaseNode,
+    "three-phase-commit-late": QuorumNode,
+    "three-phase-commit-quorum": QuorumNode,
+    "two-phase-commit-forgetting": ForgettingNode,
+    "two-phase-commit-forwarding": ForwardingNode,
+    "zab-election": ElectionNode,
 }
 OUT_OF_REACH = {
     "mark_nonvoting_rejoin": "no fault wipes a disk",
     "lease_ignores_skew": "with `leases`, all clocks keep step",
     "leader_grants_prevote": "its claim reads messages, which are opaque",
-    "forget_drops_outcome": "a node cannot tell when it may forget",
-    "forget_not_forced": "a node cannot tell when it may forget",
+    "forget_not_forced": "a node cannot tell when all messages have expired",
 }
 """Explains misses. These cases count like all others."""
 
-_SIZES = ("servers", "acceptors", "participants")
+_SIZES = ("servers", "acceptors", "participants", "sites")
 _CHOICES = (
-    *("batch", "check_quorum", "presumption", "diff"),
+    *("batch", "heartbeats", "check_quorum", "presumption", "diff"),
     *("reads", "election_timeout", "max_time"),
     *("membership", "newcomers", "max_applied", "elects_by_log"),
 )

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from enum import Enum
+from itertools import groupby
 from random import Random
 from typing import Any, Generic, TypeVar
 
@@ -120,8 +121,18 @@ class CoreNode(FreeNode, Generic[C]):
             case EventKind.DISCONNECT:
                 self.disconnected(event.peer)
         while self._events:
-            for effect in self.core.handle(self._events.popleft()):
+            effects = self.core.handle(self._events.popleft())
+            for effect in effects if event.cut is None else self._with_sends_shuffled(effects):
                 self._perform(effect)
+
+    def _with_sends_shuffled(self, effects: Iterable[Any]) -> Iterator[Any]:
+        """Each peer has its own queue, so a broadcast that is cut short may reach any of them."""
+        peers = self.random.sample(self.nodes, len(self.nodes))
+        for are_sends, group in groupby(effects, lambda effect: isinstance(effect, contract.Send)):
+            batch = list(group)
+            if are_sends:
+                batch.sort(key=lambda send: peers.index(send.to))
+            yield from batch
 
     def _perform(self, effect: Any) -> None:
         match effect:

@@ -60,9 +60,18 @@ class RaftNode(CoreNode[raft.RaftCore]):
             if self.parameters.get("max_compacted"):
                 self.set_timer("compact", self.random.randint(1, 60))
 
+    def set_timer(self, timer: str, milliseconds: float | None) -> None:
+        """With `heartbeats`, an empty one goes between those of the core, which carry entries."""
+        super().set_timer(timer, milliseconds)
+        if timer == "heartbeat" and self.parameters.get("heartbeats"):
+            super().set_timer("empty heartbeat", milliseconds and milliseconds / 2)
+
     def timeout(self, timer: str) -> None:
-        """Send a command again, or take a snapshot."""
-        if timer == "retry":
+        """Send heartbeats, send a command again, or take a snapshot."""
+        if timer == "empty heartbeat":
+            for peer in self.peers:
+                self.call(raft.Heartbeat(peer))
+        elif timer == "retry":
             self.call(self.retries.pop())
         else:
             self.call(raft.Compact(self.core.last_applied, json.dumps(self.applied).encode()))

@@ -1,4 +1,4 @@
-"""The sites of two-phase commit as free nodes of `two-phase-commit-system`."""
+"""The sites of two-phase commit as free nodes, also with forwarding and forgetting."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from .. import two_phase_commit as commit
 TRANSACTION = "transaction"
 COORDINATOR = "coordinator"
 BACKUP = "backup"
+_HAS_DECIDED = "has decided"
 _OUTCOMES = {commit.Decision.COMMIT: "committed", commit.Decision.ABORT: "aborted"}
 
 
@@ -20,8 +21,8 @@ class TwoPhaseNode(CoreNode[Any]):
 
     def start(self) -> None:
         """A participant's application has worked for the transaction before the first start."""
-        self.outcome: str | None = None
-        options: dict[str, object] = {"presumption": str(self.parameters["presumption"]).lower()}
+        self.decision: commit.Decision | None = None
+        options = self.variant()
         if self.name == COORDINATOR:
             self.open(commit.Coordinator, self.nodes, **options)
         elif self.name == BACKUP:
@@ -33,6 +34,10 @@ class TwoPhaseNode(CoreNode[Any]):
         else:
             self.open(commit.Participant, self.nodes, **options)
             self.feed(commit.Enlist(TRANSACTION, COORDINATOR))
+
+    def variant(self) -> dict[str, object]:
+        """The options of the core."""
+        return {"presumption": str(self.parameters["presumption"]).lower()}
 
     def request(self, request: ClientRequest) -> None:
         """See `FreeNode`."""
@@ -51,13 +56,66 @@ class TwoPhaseNode(CoreNode[Any]):
             vote = commit.Vote.YES if self.random.random() < 0.85 else commit.Vote.NO
             self.feed(commit.CastVote(TRANSACTION, vote))
         elif isinstance(effect, commit.Decided):
-            self.outcome = _OUTCOMES[effect.decision]
+            self.decision = effect.decision
 
     def state(self) -> Mapping[str, Any]:
         """See `FreeNode`."""
         if self.name == BACKUP:
             return {}
         own = self.core.transactions.get(TRANSACTION)
+        outcome = self.decision and _OUTCOMES[self.decision]
         if self.name == COORDINATOR:
-            return {"coordinator": self.outcome or ("collecting" if own else "idle")}
-        return {"state": self.outcome or own.phase.value}
+            return {"coordinator": outcome or ("collecting" if own else "idle")}
+        return {"state": outcome or own.phase.value}
+
+
+class ForwardingNode(TwoPhaseNode):
+    """A site of `two-phase-commit-forwarding`."""
+
+    def variant(self) -> dict[str, object]:
+        """See `TwoPhaseNode`."""
+        return {"termination": "forwarding"}
+
+    def state(self) -> Mapping[str, Any]:
+        """See `FreeNode`."""
+        [phase] = ["decided"] if self.decision else super().state().values()
+        decision = self.decision and self.decision.name.lower()
+        if self.name == COORDINATOR:
+            return {"coordinator": phase, "coordinator_decision": decision}
+        return {"phase": phase, "decision": decision}
+
+
+class ForgettingNode(TwoPhaseNode):
+    """The participants' applications tell each other of their decisions, and forget once all have.
+
+    They never erase the outcome, since they cannot tell when the last message has expired.
+    """
+
+    def start(self) -> None:
+        """See `FreeNode`."""
+        self.undecided = set(self._participants())
+        super().start()
+
+    def carry_out(self, effect: object) -> None:
+        """See `TwoPhaseNode`."""
+        super().carry_out(effect)
+        if isinstance(effect, commit.Decided) and self.name in self.undecided:
+            for participant in self._participants():
+                if participant != self.name:
+                    self.send(participant, _HAS_DECIDED)
+            self.receive(self.name, _HAS_DECIDED)
+
+    def receive(self, sender: str, message: Any) -> None:
+        """See `CoreNode`."""
+        if message != _HAS_DECIDED:
+            super().receive(sender, message)
+        elif sender in self.undecided:
+            self.undecided.remove(sender)
+            if not self.undecided:
+                self.call(commit.Forget(TRANSACTION))
+
+    def state(self) -> Mapping[str, Any]:
+        """See `FreeNode`."""
+        if self.name == COORDINATOR:
+            return super().state()
+        return {**super().state(), "forgotten": not self.undecided}

@@ -1,4 +1,4 @@
-"""Zab as free nodes: whole servers, or bare replicas under a leader oracle."""
+"""Zab as free nodes: whole servers, bare replicas under a leader oracle, or the election alone."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from ...harness.nodes.base import ClientRequest
 from ...harness.nodes.cores import CoreNode
 from ...runtime.contract import RemoteError, SetTimer
 from .. import zab
-from .messages import CEpoch
+from .election import Look, Vote, ZabElection
+from .messages import CEpoch, Zxid
 
 
 class _SlowReplica(zab.ZabReplica):
@@ -62,7 +63,7 @@ class OracleNode(ZabNode):
 
     kind = _SlowReplica
     options: ClassVar = {
-        "requests": ["join", "broadcast"],
+        "requests": ["join", "broadcast", "step_down"],
         "connections": True,
         "timeout": 150,
         "skip": ["delivers_again"],
@@ -77,6 +78,8 @@ class OracleNode(ZabNode):
         """See `FreeNode`."""
         if request.action == "broadcast":
             super().request(request)
+        elif request.action == "step_down":
+            self.call(zab.StepDown())
         elif request.arguments["leader"] != self.name:
             self._leave_leader()
             self.call(zab.Elected(request.arguments["leader"]))
@@ -125,6 +128,30 @@ class OracleNode(ZabNode):
     def timeout(self, timer: str) -> None:
         """A leader gives up after a while."""
         self.call(zab.StepDown())
+
+
+class ElectionNode(CoreNode[ZabElection]):
+    """A server of `zab-election`. Its first request gives it a history, which it keeps."""
+
+    def start(self) -> None:
+        """See `FreeNode`."""
+        self.open(ZabElection, self.nodes)
+
+    def request(self, request: ClientRequest) -> None:
+        """See `FreeNode`."""
+        if own := self.core.own:
+            self.call(Look(own.epoch, own.zxid))
+        else:
+            self.call(Look(request.arguments["epoch"], Zxid(0, request.arguments["zxid"])))
+
+    def state(self) -> Mapping[str, Any]:
+        """See `FreeNode`."""
+        core = self.core
+        return {"own": _vote(core.own), "vote": _vote(core.vote), "elected": core.elected}
+
+
+def _vote(vote: Vote | None) -> object:
+    return vote and {"epoch": vote.epoch, "zxid": vote.zxid.counter, "leader": vote.leader}
 
 
 def _plain(history: list[Any]) -> list[object]:
