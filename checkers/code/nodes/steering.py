@@ -22,11 +22,12 @@ from ....harness.simulation.steps import CrashPoint
 from ....language.base.kinds import Kind
 from ....traces.formatting import show_briefly
 from .tester import NodeTester
-from .waypoints import Likeness, Waypoint, timeouts_first
+from .waypoints import Likeness, Waypoint, requests_earlier, timeouts_first
 
 _MOST_STEPS = 300  # for one step of the trace
 _LONGEST_WAIT = 6  # typical time-outs
 _ROUNDS = 4
+_WRITES = (0, 0, 1, 1, 1, 1, 2, 100)  # before a crash inside an event; the last stands for all
 
 
 class Progress(NamedTuple):
@@ -45,8 +46,11 @@ class Attempt:
 
     def varied_at(self, obstacle: int, random: Random) -> Attempt:
         """The same attempt, but for the step that was not followed, and maybe a few before it."""
+        if obstacle in self.varied and random.random() < 0.4:
+            return Attempt(random.getrandbits(31))  # The code's own chances may be the obstacle.
         numbers = range(obstacle - random.choice((0, 0, 1, 3)), obstacle + 1)
-        return Attempt(self.seed, {**self.varied, **{x: random.getrandbits(31) for x in numbers}})
+        seeds = {number: random.getrandbits(31) for number in numbers}
+        return Attempt(self.seed, {**self.varied, **seeds})
 
 
 class Steering:
@@ -58,11 +62,13 @@ class Steering:
         self._tester = tester
         self._run = run
         self._attempt = attempt
-        self._random = random = Random(attempt.seed)
+        self._random = Random(attempt.seed)
         self._check = check
-        self._likeness = Likeness(tester.layout, counts_own_entries=random.random() < 0.4)
-        self._insists = random.choice((1, 1, 0.7))
+        self._likeness = Likeness(tester.layout, counts_own_entries=self._random.random() < 0.4)
+        self._insists = self._random.choice((1, 1, 0.7))
         """The chance that more is tried where the obvious event has not been enough."""
+        self._waits = self._random.choice((0, 0.5, 1))
+        """The chance that time passes for an action that changes no reported variable."""
         self._spans: dict[int | None, range] = {}
         """The positions in the history that each step of the trace has filled, by its number."""
 
@@ -74,12 +80,16 @@ class Steering:
         obstacles: dict[int, str] = {}
         history = self._run.history
         attempt = self._attempt
-        for waypoint in timeouts_first(waypoints) if self._random.random() < 0.3 else waypoints:
+        breaks_connections = self._run.options.connections and self._random.random() < 0.5
+        for waypoint in self._reordered(waypoints):
             if self._run.violated is not None:
                 break
             start = len(history)
             self._random.seed(attempt.varied.get(waypoint.number, attempt.seed + waypoint.number))
-            obstacles[waypoint.number] = self._reach(waypoint, self._cut_in(waypoint, waypoints))
+            later = waypoints[waypoint.number :]
+            if breaks_connections and waypoint.label.kind is not Kind.DELIVER:
+                self._break_connections(waypoint, later)
+            obstacles[waypoint.number] = self._reach(waypoint, self._last_audience(waypoint, later))
             self._spans[waypoint.number] = range(start, len(history))
         for led, waypoint in enumerate(waypoints):
             obstacle = obstacles.get(waypoint.number, f"{self._run.violated} has failed before")
@@ -87,35 +97,75 @@ class Steering:
                 return Progress(led, f"step {waypoint.number}, {waypoint.label.action}: {obstacle}")
         return Progress(len(waypoints), "")
 
-    def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] = bool) -> int:
+    def _reordered(self, waypoints: Sequence[Waypoint]) -> Sequence[Waypoint]:
+        if NetworkGuarantee.BOUNDED_DELAY in self._run.needs:
+            return waypoints  # An early time-out would force all messages to arrive.
+        chance = self._random.random()
+        if chance < 0.3:
+            return timeouts_first(waypoints)
+        return requests_earlier(waypoints) if chance < 0.5 else waypoints
+
+    def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] | None = None) -> int:
         """Take steps until a goal is reached, and return the number of possible ones."""
         taken = 0
         for step in islice(steps, _MOST_STEPS):
             self._check()
             taken += self._run.take(step)
-            if self._run.violated is not None or is_done():
+            if self._run.violated is not None or (is_done is not None and is_done()):
                 break
         return taken
 
-    def _cut_in(self, waypoint: Waypoint, waypoints: Sequence[Waypoint]) -> CrashPoint | None:
-        """Where nothing is lost, a host's last messages stay unheard only if it crashes earlier."""
-        world = self._tester.world
-        returns = waypoint.host in world.crashing & world.returning
-        if NetworkGuarantee.NO_LOSS not in self._run.needs or not returns:
-            return None
-        later = (x.label.kind for x in waypoints[waypoint.number :] if x.host == waypoint.host)
-        if next(later, None) is not Kind.CRASH or self._random.random() < 0.2:
-            return None
-        return CrashPoint(len(waypoint.audience) + self._random.choice((0, 1, 1, 1, 2)))
+    def _break_connections(self, waypoint: Waypoint, later: Sequence[Waypoint]) -> None:
+        """Lose messages that the trace never delivers, if this step's would wait behind them."""
+        host = waypoint.host
+        for peer in waypoint.audience:
+            sendings = (step.sent_in for step in later if (step.peer, step.host) == (host, peer))
+            is_awaited = any(sending and sending < waypoint.number for sending in sendings)
+            if self._messages(host, peer) and not is_awaited:
+                self._run.take(NodeStep(EventKind.DISCONNECT, host, peer=peer))
 
-    def _reach(self, waypoint: Waypoint, cut: CrashPoint | None) -> str:
+    def _last_audience(self, waypoint: Waypoint, later: Sequence[Waypoint]) -> list[str] | None:
+        """The hosts that hear of a step inside which its host is to crash; None for other steps.
+
+        Where nothing is lost, a host's last messages stay unheard only if it crashes that early.
+        """
+        world = self._tester.world
+        if waypoint.host not in world.crashing & world.returning:
+            return None
+        audience = list(waypoint.audience)
+        if waypoint.ends_in_crash:
+            return audience
+        if NetworkGuarantee.NO_LOSS not in self._run.needs:
+            return None
+        for step in later:
+            if step.host != waypoint.host:
+                continue
+            if step.label.kind is not Kind.INTERNAL:  # Code does those in the same event.
+                return audience if step.label.kind is Kind.CRASH else None
+            audience += step.audience
+        return None
+
+    def _crash_within(self, waypoint: Waypoint, audience: list[str]) -> str:
+        """Deliver a message, and crash the host after some writes and its sends to the audience."""
+        run = self._run
+        cut = CrashPoint(len(audience) + self._random.choice(_WRITES))
+        start = len(run.history)
+        arriving = self._arriving(self._counterparts(waypoint)[:1])
+        self._take(step._replace(cut=cut) for step in arriving)
+        told = {envelope.to for envelope in run.in_flight() if envelope.sent_by == start}
+        run.take(NodeStep(EventKind.CRASH, waypoint.host))
+        if told.issuperset(audience) and not any(run.nodes[to].is_up for to in told - {*audience}):
+            return ""
+        return f"{waypoint.host} has not sent to the same nodes before its crash"
+
+    def _reach(self, waypoint: Waypoint, last_audience: list[str] | None) -> str:
         """Lead the code through one step. Returns the way in which it has not followed."""
         host = waypoint.host
         share = self._tester.monitor.share
         before = share(host)
         start = len(self._run.history)
         kind = waypoint.label.kind
-        is_visible = any(name in before for name in waypoint.changes)
+        is_visible = self._is_visible(waypoint)
 
         def unmet() -> list[str]:
             return self._likeness.unmet(waypoint, before, share(host))
@@ -127,10 +177,10 @@ class Steering:
             return self._fault(waypoint)
         if has_followed() and kind is not Kind.DELIVER:
             return ""
-        if cut is not None and kind is Kind.DELIVER:
-            self._take(step._replace(cut=cut) for step in self._obvious_steps(waypoint))
-            self._run.take(NodeStep(EventKind.CRASH, host))
+        if last_audience is not None and not self._run.nodes[host].is_up:
             return ""
+        if last_audience is not None and kind is Kind.DELIVER:
+            return self._crash_within(waypoint, last_audience)
         taken = self._take(self._obvious_steps(waypoint), has_followed)
         if unmet() and self._random.random() < self._insists:
             taken += self._take(self._further_steps(waypoint, start), has_followed)
@@ -163,31 +213,44 @@ class Steering:
 
     def _obvious_steps(self, waypoint: Waypoint) -> Iterator[NodeStep]:
         label = waypoint.label
+        is_varied = waypoint.number in self._attempt.varied
         workload = self._tester.workload
         if label.action in workload.actions:
             yield workload.step(self._run, waypoint.host, label.action, dict(label.parameters))
         elif label.kind is Kind.REQUEST and self._run.options.has_reads:
             yield from (reading(self._run, host) for host in self._run.nodes)
         elif label.kind is Kind.DELIVER:
-            if waypoint.number in self._attempt.varied and self._random.random() < 0.4:
+            if is_varied and self._random.random() < 0.4:
                 yield from self._waiting(waypoint.host, _ROUNDS)  # It may still trust a leader.
             yield from self._arriving(self._counterparts(waypoint), again=waypoint.again)
-        elif label.kind is Kind.TIMEOUT or self._random.random() < 0.5:
+        elif self._run.options.leases and waypoint.is_global:
+            yield from self._passing_time()
+        elif label.kind is Kind.TIMEOUT:
             yield from self._waiting(waypoint.host)
+        elif self._is_visible(waypoint):
+            if self._random.random() < 0.85:
+                yield from self._waiting(waypoint.host, _ROUNDS)
+        elif self._random.random() < (0.5 if is_varied else self._waits):
+            yield from self._waiting(waypoint.host)
+
+    def _is_visible(self, waypoint: Waypoint) -> bool:
+        reported = self._tester.monitor.share(waypoint.host)
+        return any(name in reported for name in waypoint.changes)
 
     def _counterparts(self, waypoint: Waypoint) -> list[Envelope]:
         """The messages that the code sent when the spec sent this one, or else the last before."""
         waiting = self._messages(waypoint.peer, waypoint.host)
         span = self._spans.get(waypoint.sent_in, range(len(self._run.history)))
-        earlier = [x for x in waiting if x.sent_by < span.stop]
-        meanwhile = [x for x in earlier if x.sent_by in span]
+        earlier = [envelope for envelope in waiting if envelope.sent_by < span.stop]
+        meanwhile = [envelope for envelope in earlier if envelope.sent_by in span]
         return meanwhile or earlier[-self._random.choice((1, 1, 3)) :]
 
     def _further_steps(self, waypoint: Waypoint, since: int) -> Iterator[NodeStep]:
         """Let the host talk with its peer, or with all if it has none, and let time pass."""
         host = waypoint.host
         is_delivery = waypoint.label.kind is Kind.DELIVER and bool(waypoint.peer)
-        peers = [waypoint.peer] if waypoint.peer else [x for x in self._run.nodes if x != host]
+        others = [name for name in self._run.nodes if name != host]
+        peers = [waypoint.peer] if waypoint.peer else others
         self._random.shuffle(peers)
         if self._random.random() < 0.6:
             peers.sort(key=lambda peer: peer not in waypoint.audience)
@@ -212,7 +275,7 @@ class Steering:
             for sender, to in ((host, peer), (peer, host)):
                 waiting = self._messages(sender, to)
                 yield from self._arriving(
-                    [x for x in waiting if x.sent_by >= since or x.stream is not None]
+                    [sent for sent in waiting if sent.sent_by >= since or sent.stream is not None]
                 )
 
     def _messages(self, sender: str, to: str) -> list[Envelope]:
@@ -240,7 +303,34 @@ class Steering:
         earliest = status.clock + patience * self._tester.world.timeout
         own = NodeStep(EventKind.TIMEOUT, host)
         while status.timers and status.due <= until:
-            step = next(undisturbed_steps(run), own) if run.options.is_timed else own
+            step = self._next_in_time() if run.options.is_timed else own
+            if step.node != host and self._may_start_later(step.node):
+                yield NodeStep(EventKind.CRASH, step.node, step.at)
+                yield NodeStep(EventKind.START, step.node, step.at)
+                continue
             yield step
-            if step[:2] == own[:2] and (run.changed or (run.sent and status.clock >= earliest)):
+            is_own = step.kind is EventKind.TIMEOUT and step.node == host
+            if is_own and (run.changed or (run.sent and status.clock >= earliest)):
                 return
+
+    def _passing_time(self) -> Iterator[NodeStep]:
+        """Let a part of a typical time-out pass for all nodes."""
+        run = self._run
+        until = run.latest + self._random.uniform(0.2, 0.8) * self._tester.world.timeout
+        while any(status.due <= until for status in run.nodes.values()):
+            yield self._next_in_time()
+
+    def _next_in_time(self) -> NodeStep:
+        """The earliest timer of any node. Messages come first only if their delay is bounded."""
+        run = self._run
+        node = min(run.nodes, key=lambda name: run.nodes[name].due)
+        timer = NodeStep(EventKind.TIMEOUT, node, run.nodes[node].due)
+        if NetworkGuarantee.BOUNDED_DELAY in run.needs:
+            return next(undisturbed_steps(run), timer)
+        return timer
+
+    def _may_start_later(self, node: str) -> bool:
+        """True if a restart may postpone a node's first timer, so that another one acts first."""
+        world = self._tester.world
+        is_untouched = not self._spans and self._run.nodes[node].clock == 0
+        return is_untouched and node in world.crashing & world.returning

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from itertools import pairwise
 
 from ....language.base.kinds import Kind
 from ....language.values.core import Node, Value
@@ -34,6 +35,13 @@ class Waypoint:
     again: bool = False
     audience: list[str] = field(default_factory=list)
     """The hosts that later hear what this step sends."""
+    is_global: bool = False
+    """True if the spec names no node for the step, as when its time passes."""
+
+    @property
+    def ends_in_crash(self) -> bool:
+        """True if the host goes down, by the variable that `CrashRestart` keeps."""
+        return self.changes.get("up") == (True, False)
 
 
 def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
@@ -63,14 +71,17 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
             number=at + 1,
             label=label,
             host=host,
-            changes={x: (before[x], new) for x, new in after.items() if before[x] != new},
+            changes={
+                name: (before[name], new) for name, new in after.items() if before[name] != new
+            },
             state=after,
             peer=peer or next(others, ""),
             sent_in=sending,
             again=messages[at] is not None and messages[at] in messages[at + 1 :],
+            is_global=event.target not in named,
         )
         found.append(waypoint)
-        if sending:
+        if sending and label.kind is not Kind.DROP:
             found[sending - 1].audience.append(host)
     return found
 
@@ -87,6 +98,21 @@ def timeouts_first(waypoints: Sequence[Waypoint]) -> list[Waypoint]:
             while position and order[position - 1].host != waypoint.host:
                 position -= 1
         order.insert(position, waypoint)
+    return order
+
+
+def requests_earlier(waypoints: Sequence[Waypoint]) -> list[Waypoint]:
+    """The same steps, with each request ahead of a message that its host gets just before.
+
+    Code may discard a reply about something that it lacks yet. A new role is still awaited.
+    """
+    order = list(waypoints)
+    for position, (first, second) in enumerate(pairwise(waypoints)):
+        is_pair = first.label.kind is Kind.DELIVER and second.label.kind is Kind.REQUEST
+        keeps_role = not any(isinstance(new, Enum) for _, new in first.changes.values())
+        if is_pair and keeps_role and first.host == second.host:
+            order[position] = second
+            order[position + 1] = first
     return order
 
 
@@ -111,7 +137,7 @@ def _nodes_in(value: Value) -> Iterator[Node]:
             yield from _nodes_in(item)
 
 
-@dataclass(frozen=True)
+@dataclass
 class Likeness:
     """Decides if code has changed as the spec has, though its numbers and payloads are others.
 
@@ -154,7 +180,9 @@ class Likeness:
     def unmet(self, waypoint: Waypoint, before: Named, now: Named) -> list[str]:
         """The reported variables that have not followed. Maps count if nothing else changes."""
         changes = {name: change for name, change in waypoint.changes.items() if name in now}
-        plain = {name: x for name, x in changes.items() if not isinstance(x[1], Mapping)}
+        plain = {
+            name: (old, new) for name, (old, new) in changes.items() if not isinstance(new, Mapping)
+        }
         return [
             name
             for name, (old, new) in (plain or changes).items()
@@ -169,7 +197,9 @@ class Likeness:
             return bool(now == new or (now - was) * (new - old) > 0)
         if all(isinstance(value, Mapping) for value in (old, new, was, now)):
             changed = [key for key in new if key in now and old.get(key) != new[key]]
-            return all(self._follows(old.get(x), new[x], was.get(x), now[x]) for x in changed)
+            return all(
+                self._follows(old.get(key), new[key], was.get(key), now[key]) for key in changed
+            )
         distance = self._distance(new, now)
         if distance is not None and isinstance(old, tuple | frozenset) and len(old) != len(new):
             return distance * (len(new) - len(old)) >= 0

@@ -3,6 +3,7 @@
 import pytest
 
 from quorate.api.running import nodes
+from quorate.benchmarks.nodes.cores import CoreCase
 from quorate.checkers.code.nodes import campaign, search
 from quorate.implementations.raft.nodes import RaftNode
 from quorate.tests.depth import by_depth, when_deep
@@ -50,3 +51,29 @@ def test_a_smaller_cluster_does_not_count_as_led_to_the_end(corpus):
     (steered,) = replayed(corpus["R25"], (), servers=3).steered
     assert steered.led < steered.steps
     assert steered.obstacle
+
+
+LEASES = {"reads": "lease", "election_timeout": 2, "max_time": 2}
+JOINT = {"membership": "joint", "max_applied": 2}
+
+
+@pytest.mark.parametrize(
+    ("model", "name", "parameters"),
+    [
+        ("three-phase-commit-system", "recover-p-commits", {}),
+        ("three-phase-commit-quorum", "quorum3pc-lost-quorum-blocks", {}),
+        ("two-phase-commit-forwarding", "C11-deliver-before-forward", {}),
+        *when_deep(
+            ("raft", "R19-commit-min-own-log", {"heartbeats": True}),
+            ("raft-reads", "R35-lease-from-ack-time", LEASES),
+            ("raft-membership", "commit-index-written-apart", JOINT),
+            ("zab-zookeeper", "Z07-sync-thread-survives", {}),
+        ),
+    ],
+)
+def test_a_flaw_that_needs_an_exact_moment_is_found(monkeypatch, model, name, parameters):
+    monkeypatch.setattr(campaign, "_ATTEMPTS", 100)
+    trace = nodes.guides_of(model, searches=False)[name]
+    glue = CoreCase(model, tuple(parameters.items())).nodes
+    with nodes.tester_of(model, glue, parameters, trace.meta.flaws) as tester:
+        assert campaign.replay_trace(tester, name, trace).failures
