@@ -429,6 +429,19 @@ def _stays_on_majority(spec: ReplicatedLogSpec) -> bool:
     )
 
 
+@for_nodes(replaces="LeaderCompleteness")
+def _leaders_lack_nothing(spec: ReplicatedLogSpec) -> bool:
+    """A follower that loses a committed entry breaks `CommittedOnMajority`, and not this claim."""
+    return all(
+        len(spec.log[leader]) >= spec.commit_index[server]
+        and has_prefix(spec, leader, server, known_committed(spec, server))
+        for leader in spec.servers
+        if spec.leads(leader)
+        for server in spec.servers
+        if spec.current_term[server] <= spec.current_term[leader]
+    )
+
+
 @recovers
 def commits_again(before: LogAndLeadersSpec, spec: LogAndLeadersSpec) -> bool:
     """All running servers commit a new entry whose `value` is that of a client's request."""

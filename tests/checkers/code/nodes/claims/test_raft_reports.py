@@ -382,3 +382,9 @@ def test_a_majority_is_one_of_the_voters(role, broken):
     cluster.report(3, role=role)
     cluster.crash(3)
     assert cluster.report(1, current_term=1, role="leader", log=[A], commit_index=1) == broken
+
+
+def test_a_follower_that_loses_a_committed_entry_is_not_the_leaders_fault():
+    cluster = raft(FOLLOWER | {"current_term": 1, "log": [A], "commit_index": 1})
+    assert not cluster.report(1, role="leader")
+    assert cluster.report(2, log=[]) == ["CommittedOnMajority"]
