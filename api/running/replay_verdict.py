@@ -89,6 +89,8 @@ class ReplayedFile:
     spec_errors: tuple[SpecErrorEntry, ...] = ()
     nodes: NodeSummary | None = None
     """The runs and their failures, if the code has free nodes."""
+    must_pass: bool = False
+    """True for a saved failure of free nodes, which is judged as with `--fixed`."""
 
     @classmethod
     def of(cls, replay: FinishedReplay) -> ReplayedFile:
@@ -158,7 +160,7 @@ def replay_result(
 
 def _tally(done: list[ReplayedFile], total: int, *, fixed: bool) -> str:
     counts = Counter(outcome.status for outcome in done)
-    good = "passed" if fixed else "ended as recorded"
+    good = "passed" if fixed or any(outcome.must_pass for outcome in done) else "ended as recorded"
     told = [f"{counts[Status.HOLDS]:,} of {counted(total, 'trace')} {good}"]
     told += [f"{counts[status]:,} {word}" for status, word in _COUNTED.items() if counts[status]]
     if left := total - len(done):

@@ -74,6 +74,7 @@ class NodeReplay:
             summary=self._summary(),
             reading=self.reading,
             nodes=replace(self.report.summary, omissions=self.omissions),
+            must_pass=self.document.is_of_nodes,
         )
 
     def _summary(self) -> ReplaySummary:

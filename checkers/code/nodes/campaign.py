@@ -51,6 +51,7 @@ def run_campaign(
             if on_progress is not None:
                 on_progress(result)
             if result.failures and (stops_at_first or searching.is_over):
+                result.is_late = searching.is_over
                 break
     result.steered = [guide.best for guide in steered]
     return search.finished(shrinks=shrinks)

@@ -211,8 +211,10 @@ class NodeSearch:
             result.failures[at] = replace(failure, is_shrunk=not shrinks)
             if shrinks and not result.was_interrupted:
                 events = _LATER_SHRINKING if at else _FIRST_SHRINKING
+                is_last = at == len(result.failures) - 1
+                seconds = self._deadline.remaining * (1 if is_last else 0.6)
                 with self.limited():
-                    shrinker = FailureShrinker(tester, failure, events, self._deadline)
+                    shrinker = FailureShrinker(tester, failure, events, Deadline(seconds))
                     result.failures[at] = shrinker.shrunk()
         result.is_deterministic &= all(failure.repeats for failure in result.failures)
         result.failures = [
