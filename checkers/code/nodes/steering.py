@@ -77,6 +77,8 @@ class Steering:
         warm_up = self._tester.world.timeout * 0.3
         if self._random.choice((False, True)) or self._tester.has_streams:  # Nodes connect.
             self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
+        for host in self._run.nodes:
+            self._likeness.discount(self._tester.monitor.share(host))
         obstacles: dict[int, str] = {}
         history = self._run.history
         attempt = self._attempt

@@ -148,6 +148,13 @@ class Likeness:
     counts_own_entries: bool
     _offsets: dict[str, int | None] = field(default_factory=dict)
     """The distance of the code's numbers from the spec's, where they count in the same way."""
+    _initial_entries: set[Value] = field(default_factory=set)
+
+    def discount(self, initial: Named) -> None:
+        """Leave out of all lengths the entries that a node starts with, such as a configuration."""
+        for value in initial.values():
+            if isinstance(value, tuple):
+                self._initial_entries.update(value)
 
     def learn(self, waypoint: Waypoint, before: Named, now: Named) -> None:
         """Note which numbers and lengths have made the spec's step, at their first change."""
@@ -173,6 +180,8 @@ class Likeness:
             return actual - wanted
         if not (isinstance(wanted, tuple | frozenset) and isinstance(actual, tuple | frozenset)):
             return None
+        wanted = tuple(item for item in wanted if item not in self._initial_entries)
+        actual = tuple(item for item in actual if item not in self._initial_entries)
         if self.counts_own_entries or (wanted and not any(_nodes_in(wanted))):
             return len(actual) - len(wanted)
         return sum(any(_nodes_in(item)) for item in actual) - len(wanted)

@@ -5,6 +5,7 @@ import pytest
 from quorate.api.running import nodes
 from quorate.benchmarks.nodes.cores import CoreCase
 from quorate.checkers.code.nodes import campaign, search
+from quorate.checkers.code.nodes.waypoints import Likeness, waypoints_of
 from quorate.implementations.raft.nodes import RaftNode
 from quorate.tests.depth import by_depth, when_deep
 
@@ -45,6 +46,18 @@ def test_right_code_is_led_up_to_the_step_at_which_the_flaw_acts(corpus):
     (steered,) = replayed(corpus["R07"], ()).steered
     assert (steered.led, steered.steps) == (6, 7)
     assert steered.obstacle.startswith("step 7, receive_request_vote_reply: ")
+
+
+def test_a_bootstrap_entry_does_not_stand_for_a_request(corpus):
+    with nodes.tester_of("raft", RaftNode) as tester:
+        waypoints = waypoints_of(corpus["R22"], tester.layout)
+        likeness = Likeness(tester.layout, counts_own_entries=True)
+    request = next(step for step in waypoints if step.label.action == "client_request")
+    started = {"log": ("configuration",)}
+    assert not likeness.unmet(request, started, started)
+    likeness.discount(started)
+    assert likeness.unmet(request, started, started) == ["log"]
+    assert not likeness.unmet(request, started, {"log": ("configuration", "value")})
 
 
 def test_a_smaller_cluster_does_not_count_as_led_to_the_end(corpus):
