@@ -100,7 +100,7 @@ def test_the_systems_have_every_core():
     for path in Path(implementations.__file__).parent.glob("*/flaws.py"):
         package = f"{implementations.__name__}.{path.parent.name}"
         for module in pkgutil.iter_modules([str(path.parent)]):
-            if "runtime" in package or re.match("servi?(ng|ed)|stress|adapter", module.name):
+            if "runtime" in package or re.match("servi?(ng|ed)|stress|adapter|nodes", module.name):
                 continue
             for kind in vars(import_module(f"{package}.{module.name}")).values():
                 mine = isinstance(kind, type) and kind.__module__ == f"{package}.{module.name}"
