@@ -110,12 +110,12 @@ def mutate(
         against = model.only_implementation()
     from ..judging.code_mutation import importable_name
 
-    name = arguments.code_name(against)
+    name = importable_name(model, against)
     if free_nodes(model, name) is not None:
         raise needs_adapter(name)
     if model.is_program(name):
         raise UsageError(f"{name} is a program, and only code in Python can be mutated")
-    of_code = CodeMutationOptions(importable_name(model, against), most, paths, workers)
+    of_code = CodeMutationOptions(name, most, paths, workers)
     return mutate_model(model, names, of_code)
 
 
