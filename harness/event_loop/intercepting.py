@@ -34,12 +34,14 @@ from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorT
 from typing import Any
 
 from ...language.base.sources import file_of_globals
+from ..servers.postgres import pool
 from ..user_errors import is_own
 from . import hosts, switching, threads
 from .databases import sqlite_functions
 from .files import file_functions
 from .program_loops import make_loop, run_loop
-from .scheduler import Scheduler, here, unscheduled
+from .scheduler import NEVER, Scheduler, here, unscheduled
+from .servers.libpq import psycopg_attributes
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
@@ -178,6 +180,10 @@ def _install() -> None:
         _put(_dictionary(owner), name, method)
     _undo.enter_context(sleeping_virtually())
     _undo.enter_context(reporting_commits())
+    if "psycopg" in sys.modules:
+        for owner, name, value in psycopg_attributes(sys.modules["psycopg"]):
+            _set(owner, name, value)
+    _undo.callback(pool.close_idle)
     hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()
@@ -506,7 +512,7 @@ class _SimulatedPoll:
         self.wanted: dict[int, int] = {}
 
     def register(self, fd: Any, eventmask: int = select.POLLIN | select.POLLOUT) -> None:
-        if _number(fd) < FIRST_FD:
+        if _number(fd) < FIRST_FD and not self._scheduler.loop.descriptors.find(_number(fd)):
             self._scheduler.escape("it waits for a real socket, pipe or file")
         self.wanted[_number(fd)] = eventmask
 
@@ -516,14 +522,20 @@ class _SimulatedPoll:
         del self.wanted[_number(fd)]
 
     def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
-        seconds = None if timeout is None or timeout < 0 else timeout / 1000
+        seconds = timeout / 1000 if timeout is not None and 0 <= timeout < NEVER * 1000 else None
+        for fd in self.wanted:
+            if (relayed := self._scheduler.loop.descriptors.open.get(fd)) is not None:
+                relayed.flush(blocks=seconds != 0)
         threads.wait(self._scheduler, self._ready, seconds)
         return self._ready()
 
     def _ready(self) -> list[tuple[int, int]]:
-        known = self._scheduler.network.open
-        flags = {fd: known[fd].readiness() & m for fd, m in self.wanted.items() if fd in known}
-        return [(fd, found) for fd in self.wanted if (found := flags.get(fd, select.POLLNVAL))]
+        ready = []
+        for fd, mask in self.wanted.items():
+            known = self._scheduler.network.pollable(fd)
+            if flags := select.POLLNVAL if known is None else known.readiness() & mask:
+                ready.append((fd, flags))
+        return ready
 
 
 def _number(fd: Any) -> int:

@@ -42,8 +42,11 @@ from .scheduler import (
     TaskGroup,
     here,
 )
+from .servers.connections import ServerConnections
+from .servers.descriptors import RelayedDescriptors
+from .servers.sockets import RelayingNetwork
 from .set_order import NumberedFuture
-from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket, SocketEndpoint
+from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
@@ -101,10 +104,12 @@ class SimulatedSelector(selectors.SelectSelector):
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         key = super().register(fileobj, events, data)
         if key.fd < FIRST_FD:
-            self.unregister(fileobj)
-            self._loop.scheduler.escape("it waits for a real socket, pipe or file")
-        if key.fd in self._network.open:
-            self._network.stirred[key.fd] = self._network.open[key.fd]
+            if (relayed := self._loop.descriptors.find(key.fd)) is None:
+                self.unregister(fileobj)
+                self._loop.scheduler.escape("it waits for a real socket, pipe or file")
+            relayed.flush(blocks=False)
+        if (found := self._network.pollable(key.fd)) is not None:
+            self._network.stirred[key.fd] = found
         return key
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
@@ -113,11 +118,11 @@ class SimulatedSelector(selectors.SelectSelector):
     def _ready(self) -> list[tuple[selectors.SelectorKey, int]]:
         return self.among(self._network.stirred)
 
-    def sockets(self) -> dict[int, SocketEndpoint]:
+    def sockets(self) -> dict[int, Pollable]:
         """The open sockets that are registered."""
-        return {fd: self._network.open[fd] for fd in self._keys if fd in self._network.open}
+        return {fd: found for fd in self._keys if (found := self._network.pollable(fd))}
 
-    def among(self, sockets: dict[int, SocketEndpoint]) -> list[tuple[selectors.SelectorKey, int]]:
+    def among(self, sockets: dict[int, Pollable]) -> list[tuple[selectors.SelectorKey, int]]:
         """The sockets that are ready. The others are removed."""
         found = []
         for fd, endpoint in tuple(sockets.items()):
@@ -145,7 +150,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     def __init__(
         self,
         chooser: DelayChooser,
-        network: Callable[[Scheduler], SimulatedNetwork] = SimulatedNetwork,
+        network: Callable[[Scheduler], SimulatedNetwork] = RelayingNetwork,
     ) -> None:
         self.scheduler = Scheduler(chooser)
         self.network = self.scheduler.network = network(self.scheduler)
@@ -154,7 +159,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.faults = self.scheduler.faults = FaultTargets(self.network, self)
         self.files = self.scheduler.files = FileWatcher(self)
         self.databases = self.scheduler.databases = SqliteDatabases(self)
-        self.hosts.resources += self.databases, self.files
+        self.servers = ServerConnections(self)
+        self.descriptors = RelayedDescriptors(self)
+        self.hosts.resources += self.databases, self.files, self.servers
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
         self.killed: list[DeterministicTask] = []
@@ -503,6 +510,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 task._log_destroy_pending = False
                 with suppress(BaseException):
                     task.get_coro().close()
+        self.descriptors.end()
+        self.servers.end()
         self.network.remove_files()
         for address in self.network.unreached():
             outside.note(outside.Contact.REFUSED, address)

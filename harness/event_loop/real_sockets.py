@@ -19,10 +19,13 @@ from types import FrameType
 from typing import Any
 
 from ..outside import Contact, OutsideRecord, current_record
+from ..servers.links import is_link
 from ..user_errors import is_foreign
 from .frames import innermost_line, thread_stack
 from .scheduler import unscheduled
 
+RELAY_PREFIX = "quorate-relay-"
+"""Begins the name of a folder in which libpq finds the relay."""
 _EVENTS = 300_000  # calls and returns after which a watch ends
 _STANDARD_STREAMS = 3
 _UNKNOWN = "an unknown address"
@@ -71,7 +74,7 @@ class _DescriptorWatch:
         elif event != "c_call" and is_foreign(frame.f_code.co_filename):
             before = self._free
             self._free = self._lowest_free()
-            for server in filter(None, map(_server_of, range(before, self._free))):
+            for server in filter(None, map(_unscheduled_server, range(before, self._free))):
                 self._record.servers.add(server)
                 self._record.add(Contact.CONNECTED, innermost_line(thread_stack(frame)))
 
@@ -91,7 +94,7 @@ def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
         numbers = [int(name) for name in os.listdir("/dev/fd")]
     if "ray" in sys.modules:  # Its connections are busy at any time.
         numbers = []
-    peers = {fd: _server_of(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
+    peers = {fd: _unscheduled_server(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
     servers = {fd: peer for fd, peer in peers.items() if peer not in ("", _UNKNOWN)}
     with ExitStack() as stack:
         edges: Any = None
@@ -107,7 +110,13 @@ def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
                 record.add(Contact.CONNECTED, f"an earlier connection to {servers[fd]}")
 
 
-def _server_of(fd: int) -> str:
+def _unscheduled_server(fd: int) -> str:
+    """The peer of a connection that is no part of the relay; else empty."""
+    peer = server_of(fd)
+    return "" if RELAY_PREFIX in peer or is_link(fd) else peer
+
+
+def server_of(fd: int) -> str:
     """The peer of a descriptor that is a connection, and not one of a pair; else empty."""
     timeout = socket.getdefaulttimeout()
     socket.setdefaulttimeout(None)  # Otherwise the descriptor would stop blocking.

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import lru_cache, partial
 from select import POLLIN, POLLOUT
-from typing import Any, NoReturn
+from typing import Any, NoReturn, Protocol
 
 from ...support.system import is_served
 from .frames import caller
@@ -50,11 +50,18 @@ def shown(address: Any) -> str:
     return f"{address[0]}:{address[1]}" if isinstance(address, tuple) else str(address)
 
 
-def _is_real(family: int, kind: int, address: Any) -> bool:
+def is_real(family: int, kind: int, address: Any) -> bool:
     """True if a server of this machine has an address."""
     if isinstance(address, tuple) or address.startswith("\0"):
         return is_served(family, kind, address)
     return os.path.exists(address) and stat.S_ISSOCK(os.stat(address).st_mode)
+
+
+class Pollable(Protocol):
+    """Something with a descriptor that the program can wait for."""
+
+    def readiness(self) -> int:
+        """The flags that `poll` would give."""
 
 
 class SimulatedNetwork:
@@ -64,7 +71,7 @@ class SimulatedNetwork:
         self.scheduler = scheduler
         self.open: dict[int, SocketEndpoint] = {}
         self.bound: dict[tuple[int, Any], SocketEndpoint] = {}
-        self.stirred: dict[int, SocketEndpoint] = {}
+        self.stirred: dict[int, Pollable] = {}
         """The sockets that may be ready, in the order in which they became so."""
         self.refused: dict[Any, str] = {}
         """By port or path, the address and line that dialled it; empty once it has been bound."""
@@ -87,13 +94,21 @@ class SimulatedNetwork:
         hosts = address[0], "::" if ":" in address[0] else "0.0.0.0"
         return next(filter(None, (self.bound.get((kind, (h, address[1]))) for h in hosts)), None)
 
+    def pollable(self, fd: int) -> Pollable | None:
+        """The open socket or the relayed descriptor with a number."""
+        return self.open.get(fd) or self.scheduler.loop.descriptors.open.get(fd)
+
+    def has_bound(self, address: Any) -> bool:
+        """True if the program has had a port or a path for itself at any time."""
+        return self.refused.get(address[1] if isinstance(address, tuple) else address) == ""
+
     def refuse(self, family: int, kind: int, address: Any) -> None:
         """Note that the program dials an address at which it does not listen."""
         key = address[1] if isinstance(address, tuple) else address
         if key in self.refused:
             return
         with unscheduled():
-            is_outside = _is_real(family, kind, address)
+            is_outside = is_real(family, kind, address)
         if is_outside:
             self._outside.add(key)
         if is_outside or kind == socket.SOCK_STREAM:
@@ -492,7 +507,7 @@ class SocketEndpoint:
 
     def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Any]:
         """Receive what has arrived, with its source."""
-        if self.kind == socket.SOCK_STREAM and self.peer is None and self._fd >= 0:
+        if self.kind == socket.SOCK_STREAM and self.peer is self.remote is None and self._fd >= 0:
             raise _error(errno.ENOTCONN)
         self._wait(POLLIN, flags)
         if self.kind == socket.SOCK_DGRAM:

@@ -35,6 +35,8 @@ class StepwiseOrder:
         self._scheduler = scheduler
         self._others = others
         self.main = Contender()
+        self.watches: dict[Callable[[], float], None] = {}
+        """Called when all threads wait. Each may wake some, and gives its deadline."""
         self._chosen: Contender | None = None
         self._choices = 0
 
@@ -78,6 +80,7 @@ class StepwiseOrder:
     def _awaited(self) -> list[Contender]:
         while not (ready := self._ready()):
             deadline = min(contender.deadline for contender in (self.main, *self._others))
+            deadline = min([deadline, *(watch() for watch in self.watches)])
             if deadline < self._scheduler.now + NEVER:
                 self._scheduler.now = deadline + SLACK
             elif not gc.collect(1):  # a finalizer may yet release something

@@ -1,0 +1,376 @@
+"""The connections of a run to real servers. Each round trip is a point, and takes no virtual time.
+
+Only one request is at work in the servers at a time. All others are answered or wait for something,
+so the order of the requests decides the run.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import sys
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from contextvars import Context
+from dataclasses import dataclass
+from enum import Enum
+from functools import partial
+from typing import Any, Protocol
+
+from ....support.omissions import Omission
+from ...servers.contract import Address, Request, Server, Unschedulable
+from ...servers.protocols import WireProtocol
+from ...user_errors import place
+from .. import threads
+from ..frames import program_frames
+from ..hosts import running_actor
+from ..resources import Point, PointKind
+from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
+
+__tracebackhide__ = True  # for pytest
+
+SERVERS = "servers"
+
+
+class Client(Protocol):
+    """The program's end of a connection."""
+
+    def deliver(self, data: bytes) -> None:
+        """Let bytes arrive."""
+
+    def hang_up(self) -> None:
+        """End the stream."""
+
+
+@dataclass(eq=False, slots=True)
+class RoundTrip:
+    """A request, with the name of the task or thread that made it, and the program's line."""
+
+    request: Request
+    actor: str
+    file: str = ""
+    line: int = 0
+
+    @property
+    def place(self) -> str:
+        """The line for people."""
+        return place(self.file, self.line) if self.file else "in a library"
+
+
+class Happening(Enum):
+    """The kinds of entry in a run's log."""
+
+    ANSWERED = "answered"
+    WAITS = "waits"
+    ANSWER_LOST = "answer lost"
+    DROPPED = "dropped"  # within a transaction or a request, so that the server rolls back
+
+
+@dataclass(slots=True)
+class LogEntry:
+    """Something that has happened on a connection, at a virtual time."""
+
+    kind: Happening
+    time: float
+    connection: ServerConnection
+    trip: RoundTrip | None = None
+    blockers: tuple[ServerConnection, ...] = ()
+
+
+class ServerConnections:
+    """See `Resource`."""
+
+    name = SERVERS
+
+    def __init__(self, loop: Any) -> None:
+        self.loop = loop
+        self.scheduler: Scheduler = loop.scheduler
+        self.open: list[ServerConnection] = []
+        self.log: list[LogEntry] = []
+        self.loses_answer: Callable[[ServerConnection, RoundTrip], bool] = lambda *_: False
+        """Is asked after each commit. If it says so, the connection breaks before the answer."""
+        self.sweep: Callable[[], bool] = bool
+        """Takes what native code has written or closed unnoticed. True if there was anything."""
+        self._servers: dict[Address, Server] = {}
+        self._timer: asyncio.TimerHandle | None = None
+        self._deadline = math.inf
+
+    def connect(self, protocol: WireProtocol, address: Address, client: Client) -> ServerConnection:
+        """Begin a connection."""
+        if (stepwise := self.loop.threads.stepwise) is not None:
+            stepwise.watches[self._poll] = None
+        else:
+            self.scheduler.watches[self._watch] = None
+        with self.really():
+            if address not in self._servers:
+                self._servers[address] = protocol(address, self.scheduler)
+            connection = ServerConnection(self, self._servers[address], client)
+        self.open.append(connection)
+        return connection
+
+    @contextmanager
+    def really(self) -> Iterator[None]:
+        """Talk to the servers, outside the run."""
+        scheduler = here.scheduler
+        here.scheduler = None
+        try:
+            yield
+        except Unschedulable as error:
+            self.scheduler.escape(str(error))
+        finally:
+            here.scheduler = scheduler
+
+    def settle(self) -> None:
+        """Let the servers work until each request is answered, or waits."""
+        while any(connection.advance() for connection in [*self.open]):
+            pass
+        deadlines = [connection.session.deadline for connection in self.open]
+        self._deadline = min(deadlines, default=math.inf)
+
+    def _poll(self) -> float:
+        """Do what is due, and return the time at which to look again."""
+        if self.sweep() or self._deadline <= self.scheduler.now:
+            self.settle()
+            return self.scheduler.now
+        return self._deadline
+
+    def _watch(self) -> float:
+        """While the loop turns, a server's deadline is a timer: it does not keep the loop busy."""
+        due = self._poll()
+        if self._timer is not None and (self._timer.cancelled() or self._timer.when() != due):
+            self._timer.cancel()
+            self._timer = None
+        is_turning = not (self.loop.threads.is_main_waiting or self.loop.threads.is_plain)
+        if not is_turning or not self.scheduler.now < due < math.inf:
+            return due
+        self._timer = self._timer or self.loop.call_at(due, int, context=Context())
+        return math.inf
+
+    def end(self) -> None:
+        """Close all connections, and give back the databases."""
+        for connection in [*self.open]:
+            connection.detach()
+        with self.really():
+            while self._servers:
+                self._servers.popitem()[1].end()
+
+    def watch(self, *, is_on: bool) -> None:
+        """Do nothing: the points are always announced."""
+
+    def abort(self, host: TaskGroup) -> None:
+        """Drop the host's connections. Those that wait go first, or they would get their locks."""
+        owned = [connection for connection in self.open if connection.belongs_to(host)]
+        for connection in sorted(owned, key=lambda owned: not owned.session.is_waiting):
+            connection.drop()
+        self.settle()
+
+    def release(self, host: TaskGroup) -> str:
+        """See `Resource`."""
+        self.abort(host)
+        return ""
+
+    def is_held_by(self, host: TaskGroup) -> bool:
+        """False: the server takes everything back."""
+        return False
+
+    def lose_power(self, host: TaskGroup, way: int) -> int:
+        """Lose nothing: the server is another machine."""
+        return 0
+
+    def doubts(self, *, power_loss: bool) -> list[Omission]:
+        """See `Resource`."""
+        return []
+
+
+class ServerConnection:
+    """One connection. It belongs to the host that has used it last."""
+
+    def __init__(self, connections: ServerConnections, server: Server, client: Client) -> None:
+        self._connections = connections
+        self._scheduler = connections.scheduler
+        self._hosts = connections.loop.hosts
+        self._client = client
+        self.server = server
+        self.session = server.session()
+        self.host: TaskGroup | None = None
+        self.user: Any = None
+        """The task or the thread that has used it last."""
+        self.is_open = True
+        self._actor = ""
+        self._blocks = True
+        self._unanswered = 0
+        self._arrived = deque[RoundTrip]()
+        self._running: RoundTrip | None = None
+        self._blockers: tuple[ServerConnection, ...] | None = None
+        self._in_flight = {"request": 0, "answer": 0}
+
+    def belongs_to(self, host: TaskGroup) -> bool:
+        """True if a crash of a host drops it."""
+        is_declared = self.host is not None and self.host.is_called
+        return self.host is host or (not is_declared and getattr(self.user, "group", None) is host)
+
+    def send(self, data: bytes, *, blocks: bool) -> None:
+        """Take bytes from the program, in the task or thread that sends them.
+
+        If that `blocks` until the answer, it may be overtaken or die here. Raises HostDied.
+        """
+        host = self._hosts.owner(SERVERS)
+        if host is not None and host.dead:
+            self.break_off()
+            self._connections.settle()
+            if blocks:
+                raise HostDied
+        self.host = host
+        self.user = running_actor()
+        self._actor = threads.actor()
+        self._blocks = blocks
+        with self._connections.really():
+            requests = self.session.requests(data) if self.is_open else ()
+        self._unanswered += len(requests)
+        for request in requests:
+            trip = RoundTrip(request, self._actor)
+            if (frame := next(program_frames(sys._getframe(1)), None)) is not None:
+                trip.file = frame.f_code.co_filename
+                trip.line = frame.f_lineno
+            del frame
+            if blocks and request.is_point and self._scheduler.ending is None:
+                self._exchange(trip)
+            else:
+                self._transfer("request", trip, partial(self._arrive, trip))
+
+    def _exchange(self, trip: RoundTrip) -> None:
+        """Make a round trip for code that blocks."""
+        try:
+            self._give_way(trip)
+            self._announce(PointKind.WRITE, "before a request to", trip)
+        except BaseException:  # The driver would wait for an answer while it is unwound.
+            self.break_off()
+            self._connections.settle()
+            raise
+        self._arrive(trip)
+        if trip.request.commits:
+            self._announce(PointKind.COMMIT, "after a commit to", trip)
+
+    def _give_way(self, trip: RoundTrip) -> None:
+        thread = threads.local.thread
+        is_service = threads.local.threads.service is not None
+        if thread is not None and not is_service:
+            thread.pause(f"reaches {self.server.name} ({trip.place})")
+        elif thread is not None or not is_service:
+            threads.local.threads.point()
+
+    def _announce(self, kind: PointKind, when: str, trip: RoundTrip) -> None:
+        if self.host is not None:
+            text = f"{when} {self.server.name} ({trip.place})"
+            self._hosts.announce(self.host, Point(kind, SERVERS, text))
+
+    def _transfer(self, what: str, trip: RoundTrip | None, action: Callable[[], None]) -> None:
+        """Let a request or an answer arrive. For code that awaits, that is an event."""
+        is_event = trip is not None and trip.request.is_point and not self._blocks
+        if not (is_event or self._in_flight[what]):
+            action()
+            return
+
+        def arrive() -> None:
+            self._in_flight[what] -= 1
+            action()
+
+        self._in_flight[what] += 1
+        actor = self._actor if trip is None else trip.actor
+        key = self._scheduler.numbered(f"{actor} {what} ")
+        text = f"{actor}'s {self.server.name} {what} {f'({trip.place}) ' if trip else ''}arrives"
+        group = threads.current_group() if what == "request" else None
+        self._scheduler.issue(PendingEvent(key, actor, text, arrive, (self, what), group))
+
+    def _arrive(self, trip: RoundTrip) -> None:
+        self._connections.sweep()
+        if self.is_open and not (self.host is not None and self.host.dead):
+            self._arrived.append(trip)
+            self.advance()
+            self._connections.settle()
+
+    def advance(self) -> bool:
+        """Let the server work for this connection. Return True if others may notice that."""
+        session = self.session
+        is_broken = False
+        output = b""
+        with self._connections.really():
+            try:
+                if self._running is None and self._arrived:
+                    self._running = self._arrived.popleft()
+                    session.begin(self._running.request)
+                output = session.advance()
+            except OSError:
+                is_broken = True
+        trip = self._running
+        has_changed = trip is not None and not is_broken and self._follow(trip)
+        if output and self.is_open:
+            self._transfer("answer", trip, partial(self._client.deliver, output))
+        if is_broken or session.has_ended:
+            self.break_off()
+        return has_changed or not self.is_open
+
+    def _follow(self, trip: RoundTrip) -> bool:
+        """Log what has become of the running request. Return False if that is nothing new."""
+        if self.session.is_waiting:
+            others = self._connections.open
+            blockers = tuple(other for other in others if other.session in self.session.blockers)
+            if blockers == self._blockers:
+                return False
+            self._blockers = blockers
+            self._log(Happening.WAITS, trip)
+            return True
+        self._running = None
+        self._blockers = None
+        self._unanswered -= 1
+        if trip.request.is_point or trip.request.has_failed or trip.request.commits:
+            self._log(Happening.ANSWERED, trip)
+        if trip.request.commits and self._connections.loses_answer(self, trip):
+            self._log(Happening.ANSWER_LOST, trip)
+            self.break_off()
+        return True
+
+    def _log(self, kind: Happening, trip: RoundTrip | None = None) -> None:
+        entry = LogEntry(kind, self._scheduler.now, self, trip, self._blockers or ())
+        self._connections.log.append(entry)
+
+    @property
+    def is_idle(self) -> bool:
+        """True if the client neither waits for an answer nor is in a transaction."""
+        return not (self._unanswered or self._in_flight["answer"] or self.session.is_in_transaction)
+
+    def close(self) -> None:
+        """Note that the program has closed its end. What it has sent still arrives."""
+
+        def arrive() -> None:
+            self.break_off()
+            self._connections.settle()
+
+        if not any(host.dead for host in (self.host, getattr(self.user, "group", None)) if host):
+            self._transfer("request", None, arrive)
+
+    def drop(self) -> None:
+        """Lose all that it holds. If idle it stays usable, since a global pool outlives a crash."""
+        if not self.is_idle:
+            self.break_off()
+            return
+        self.host = None
+        self.user = None
+        with self._connections.really(), suppress(OSError):
+            self.session.forget()
+
+    def break_off(self) -> None:
+        """End it at both ends. The caller lets the others `settle`."""
+        if self.is_open:
+            if self.session.is_in_transaction or self.session.is_waiting:
+                self._log(Happening.DROPPED)
+            self.detach()
+            self._transfer("answer", None, self._client.hang_up)
+
+    def detach(self) -> None:
+        """End it at the server."""
+        self.is_open = False
+        self._connections.open.remove(self)
+        with self._connections.really():
+            self.session.close()

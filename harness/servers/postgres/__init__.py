@@ -1,0 +1,1 @@
+"""PostgreSQL, by version 3 of its wire protocol."""

@@ -1,0 +1,57 @@
+"""The framing of messages: a letter, a length and a body."""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterator
+
+VERSION = 3 << 16
+CANCEL_REQUEST = 80877102
+TLS_REQUEST = 80877103
+GSS_REQUEST = 80877104
+HEADER = 5
+
+
+def message(kind: bytes, body: bytes = b"") -> bytes:
+    """Frame a message. The first of a connection has no kind."""
+    return kind + (len(body) + 4).to_bytes(4) + body
+
+
+def query(sql: str) -> bytes:
+    """A simple query."""
+    return message(b"Q", sql.encode() + b"\0")
+
+
+SYNC = message(b"S")
+FLUSH = message(b"H")
+READY = message(b"Z", b"I")
+
+
+def take_messages(buffer: bytearray) -> list[bytes]:
+    """Remove the complete messages from a buffer."""
+    found = []
+    start = 0
+    while start + HEADER <= len(buffer):
+        end = start + 1 + int.from_bytes(buffer[start + 1 : start + HEADER])
+        if end > len(buffer):
+            break
+        found.append(bytes(buffer[start:end]))
+        start = end
+    del buffer[:start]
+    return found
+
+
+def values(body: bytes, start: int = 0) -> Iterator[bytes | None]:
+    """The counted values of a row, or of a statement's parameters."""
+    at = start + 2
+    for _ in range(int.from_bytes(body[start:at])):
+        (size,) = struct.unpack_from("!i", body, at)
+        at += 4
+        yield None if size < 0 else body[at : at + size]
+        at += max(size, 0)
+
+
+def error_fields(response: bytes) -> dict[str, str]:
+    """The fields of an ErrorResponse by their letters: `C` is the SQLSTATE, and `M` the message."""
+    fields = response[HEADER:].decode(errors="replace").split("\0")
+    return {field[0]: field[1:] for field in fields if field}

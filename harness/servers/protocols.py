@@ -1,0 +1,16 @@
+"""The wire protocols, and the drivers that speak them over Python's sockets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from .contract import Address, RunClock, Server
+from .postgres.server import PostgresServer
+
+WireProtocol = Callable[[Address, RunClock], Server]
+
+DRIVERS: dict[str, WireProtocol] = {"asyncpg": PostgresServer, "pg8000": PostgresServer}
+"""By the name of a package."""
+
+known_servers: dict[Address, WireProtocol] = {}
+"""The servers that Quorate has set up. Any client may connect to them."""
