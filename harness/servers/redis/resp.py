@@ -1,0 +1,101 @@
+"""The frames of RESP, and a small client."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..contract import Address
+from ..links import dial
+
+Word = bytes | str | int
+
+OK = b"+OK\r\n"
+_STRINGS = b"$=!"
+_AGGREGATES = b"*~>%"
+_MAP = ord("%")
+
+
+class ReplyError(Exception):
+    """The server has answered with an error."""
+
+
+def bulk(word: Word) -> bytes:
+    """The frame of a string."""
+    data = word if isinstance(word, bytes) else str(word).encode()
+    return b"$%d\r\n%b\r\n" % (len(data), data)
+
+
+def encode(*words: Word) -> bytes:
+    """The frame of a command."""
+    return b"*%d\r\n%b" % (len(words), b"".join(map(bulk, words)))
+
+
+def scan(data: bytes | bytearray, at: int = 0, missing: int = 1) -> tuple[int, int]:
+    """Skip frames as far as they have arrived. Return the position and the number missing."""
+    while missing and (line_end := data.find(b"\r\n", at)) >= 0:
+        kind = data[at]
+        end = line_end + 2
+        if kind in _STRINGS and (size := int(data[at + 1 : line_end])) >= 0:
+            end += size + 2
+            if end > len(data):
+                break
+        elif kind in _AGGREGATES:
+            missing += max(int(data[at + 1 : line_end]), 0) * (2 if kind == _MAP else 1)
+        at = end
+        missing -= 1
+    return at, missing
+
+
+def elements(frame: bytes) -> list[bytes]:
+    """The frames within an array, a set or a map. Any other frame has none."""
+    found = []
+    at = frame.index(b"\n") + 1 if frame[0] in _AGGREGATES else len(frame)
+    while at < len(frame):
+        end, _ = scan(frame, at)
+        found.append(frame[at:end])
+        at = end
+    return found
+
+
+def decode(frame: bytes) -> Any:
+    """Bytes, a number, None, a list or a `ReplyError`. A map is a flat list, as in version 2."""
+    line, _, rest = frame.partition(b"\r\n")
+    if line in (b"_", b"$-1", b"*-1"):
+        return None
+    if line[0] in _AGGREGATES:
+        return [decode(element) for element in elements(frame)]
+    data = rest[:-2] if line[0] in _STRINGS else line[1:]
+    if line[0] in b"-!":
+        return ReplyError(data.decode(errors="replace"))
+    return int(data) if line.startswith(b":") else data
+
+
+class RedisClient:
+    """A connection that blocks in real time. OSError means that it is broken."""
+
+    def __init__(self, address: Address) -> None:
+        self.link = dial(address)
+        self._buffer = bytearray()
+
+    def call(self, *words: Word) -> Any:
+        """Run a command and decode its answer. Raises ReplyError."""
+        self.link.sendall(encode(*words))
+        if isinstance(answer := decode(self.receive()), ReplyError):
+            raise answer
+        return answer
+
+    def receive(self) -> bytes:
+        """Wait for the next frame."""
+        end, missing = scan(self._buffer)
+        while missing:
+            if not (data := self.link.recv(65536)):
+                raise ConnectionResetError("Redis has closed the connection")
+            self._buffer += data
+            end, missing = scan(self._buffer, end, missing)
+        frame = bytes(self._buffer[:end])
+        del self._buffer[:end]
+        return frame
+
+    def close(self) -> None:
+        """Close the connection."""
+        self.link.close()
