@@ -19,6 +19,7 @@ from .user_errors import is_own, is_quorates, place
 _SLOTS = 256  # the number of notes
 _SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
+_OMITTED = "o"  # marks a note that has the name of an omission's kind, and its subject
 
 _record: OutsideRecord | None = None
 
@@ -46,6 +47,7 @@ class OutsideRecord:
 
     def __init__(self) -> None:
         self._table = mmap.mmap(-1, _SLOTS * _SLOT)
+        self._omitted: set[tuple[OmissionKind, str]] = set()
         self.watched: set[str] = set()
         """The calls of sessions in which this process has looked for real connections."""
         self.servers: set[str] = set()
@@ -53,7 +55,18 @@ class OutsideRecord:
 
     def add(self, contact: Contact, where: str) -> None:
         """Add a note, unless it is there or the table is full."""
-        note = (contact.value + where).encode(errors="replace")[:_SLOT].ljust(_SLOT, b"\0")
+        self._add(contact.value + where)
+
+    def omit(self, kind: OmissionKind, subject: str) -> None:
+        """Add what a server's session has named. No kind can fill the table."""
+        if (kind, subject) not in self._omitted:
+            self._omitted.add((kind, subject))
+            mark = f"{_OMITTED}{kind.name} "
+            if len(self._notes(mark)) < _SLOTS // 8:
+                self._add(mark + subject)
+
+    def _add(self, text: str) -> None:
+        note = text.encode(errors="replace")[:_SLOT].ljust(_SLOT, b"\0")
         first = zlib.crc32(note)
         for number in range(first, first + _SLOTS):
             start = number % _SLOTS * _SLOT
@@ -64,14 +77,20 @@ class OutsideRecord:
 
     def places(self, contact: Contact) -> list[str]:
         """The notes of one kind, sorted."""
+        return self._notes(contact.value)
+
+    def _notes(self, mark: str) -> list[str]:
         slots = (self._table[start : start + _SLOT] for start in range(0, _SLOTS * _SLOT, _SLOT))
         notes = (slot.rstrip(b"\0").decode(errors="ignore") for slot in slots if slot[0])
-        return sorted({note[1:] for note in notes if note[0] == contact.value})
+        return sorted({note.removeprefix(mark) for note in notes if note.startswith(mark)})
 
     def doubts(self, contacts: Iterable[Contact] = Contact) -> list[Omission]:
-        """A doubt for each kind of contact that has happened."""
-        found = {contact: self.places(contact)[:_NAMED] for contact in contacts}
-        return [_DOUBTS[contact].listing(places) for contact, places in found.items() if places]
+        """A doubt for each of some contacts that has happened, and all that servers have named."""
+        found = {_DOUBTS[contact]: self.places(contact) for contact in contacts}
+        for note in self._notes(_OMITTED):
+            kind, _, subject = note.partition(" ")
+            found.setdefault(OmissionKind[kind], []).append(subject)
+        return [kind.listing(places[:_NAMED]) for kind, places in found.items() if places]
 
 
 @contextmanager
@@ -96,6 +115,12 @@ def note(contact: Contact, where: str) -> None:
     """Note a contact, if a record is being made."""
     if _record is not None:
         _record.add(contact, where)
+
+
+def note_omission(omission: Omission, where: str = "") -> None:
+    """Note something of a server that is not controlled, if a record is being made."""
+    if _record is not None:
+        _record.omit(omission.kind, f"{omission.subject} ({where})" if where else omission.subject)
 
 
 def has_blocked(line: str) -> bool:

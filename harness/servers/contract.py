@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
+from ...support.omissions import Omission
+
 Address = tuple[str, int] | str
 """A host and a port, or the path of a Unix socket."""
 
@@ -39,6 +41,8 @@ class Request:
     """True if it has made changes lasting, and visible to others."""
     rolls_back: bool = False
     """True if it has ended a transaction without a commit."""
+    omissions: tuple[Omission, ...] = ()
+    """All in it that is not controlled. The result names each with the program's line."""
 
     @property
     def text(self) -> str:

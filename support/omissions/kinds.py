@@ -504,6 +504,17 @@ class OmissionKind(Enum):
         _FAKE,
     )
     """The code talks to a real server, and no crash or switch was tried during these calls."""
+    UNCONTROLLED_SERVER = (
+        _DOUBT,
+        "the verdict may depend on what Quorate does not control in a server: {}",
+        "compute such a value in the program, and pass it to the server",
+    )
+    """Real time or chance in a server can turn the verdict, even a failure."""
+    SERVER_VALUE = (
+        _LIMIT,
+        "values of a server that differ from run to run: {}",
+        "keep them out of the state that is compared",
+    )
     BLOCKED_CALL = _DOUBT, "runs were given up in a call that did not return: {}", _FAKE
     """Some runs were given up in a call that did not return."""
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
@@ -669,3 +680,5 @@ class Omission:
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
+TURNING_FAILURES = frozenset({OmissionKind.UNCONTROLLED_SERVER})
+"""The doubts that remain beside a failure, since they may be its cause."""

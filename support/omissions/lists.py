@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
-from .kinds import Omission
+from .kinds import TURNING_FAILURES, Omission
 
 _collectors: list[list[Omission]] = []
 
@@ -33,7 +33,9 @@ def omit(omission: Omission) -> None:
 
 def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
-    return tuple(replace(one, is_doubt=False) for one in omissions)
+    return tuple(
+        one if one.kind in TURNING_FAILURES else replace(one, is_doubt=False) for one in omissions
+    )
 
 
 def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:

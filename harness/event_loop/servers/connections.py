@@ -19,6 +19,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from ....support.omissions import Omission
+from ...outside import note_omission
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
 from ...user_errors import place
@@ -313,6 +314,8 @@ class ServerConnection:
 
     def _follow(self, trip: RoundTrip) -> bool:
         """Log what has become of the running request. Return False if that is nothing new."""
+        for omission in trip.request.omissions:
+            note_omission(omission, trip.place)
         if self.session.is_waiting:
             others = self._connections.open
             blockers = tuple(other for other in others if other.session in self.session.blockers)
