@@ -12,6 +12,7 @@ from .log_map import LogMap
 
 if TYPE_CHECKING:
     from .conformance import check_adapter
+    from .servers.setup.urls import postgres_url, redis_url
 
 __all__ = [
     "IGNORE",
@@ -27,11 +28,19 @@ __all__ = [
     "StepRefused",
     "any_of",
     "check_adapter",
+    "postgres_url",
+    "redis_url",
 ]
+
+_LAZY = {
+    "check_adapter": ".conformance",
+    "postgres_url": ".servers.setup.urls",
+    "redis_url": ".servers.setup.urls",
+}
 
 
 def __getattr__(name: str) -> Any:
-    """Import `check_adapter`, and asyncio with it, when it is first asked for."""
-    if name != "check_adapter":
+    """Import a function that needs asyncio when it is first asked for."""
+    if name not in _LAZY:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return importlib.import_module(".conformance", __name__).check_adapter
+    return getattr(importlib.import_module(_LAZY[name], __name__), name)

@@ -1,0 +1,95 @@
+"""One server of each kind for a process of tests, and a way to run a program on them."""
+
+import atexit
+import functools
+import gc
+import inspect
+import signal
+from contextlib import ExitStack
+
+import pytest
+
+from quorate.checkers.code.interleaving.running import run
+from quorate.harness import postgres_url, redis_url
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.threads import as_program
+from quorate.harness.servers.setup import throwaway
+from quorate.support.errors import UsageError
+
+_servers = ExitStack()
+atexit.register(_servers.close)
+
+
+@functools.cache
+def _started(server):
+    try:
+        return _servers.enter_context(server())
+    except UsageError as error:
+        pytest.skip(str(error))
+
+
+@pytest.fixture(scope="session")
+def postgres():
+    """The URL of a superuser of a PostgreSQL that nothing resets."""
+    return _started(throwaway.postgres_server)
+
+
+@pytest.fixture(scope="session")
+def redis_server():
+    """The URL of a Redis that nothing resets."""
+    return _started(throwaway.redis_server)
+
+
+@pytest.fixture(scope="session")
+def database(tmp_path_factory):
+    """Turns SQL into the URL of a database that each scheduled run finds in that state."""
+
+    @functools.cache
+    def with_schema(sql=""):
+        schema = tmp_path_factory.mktemp("schema") / "schema.sql"
+        schema.write_text(sql)
+        return postgres_url(schema=schema, server=_started(throwaway.postgres_server))
+
+    return with_schema
+
+
+@pytest.fixture(scope="session")
+def redis_database():
+    """The URL of a Redis that each scheduled run finds empty."""
+    _started(throwaway.redis_server)
+    return redis_url()
+
+
+@pytest.fixture(scope="module")
+def intercepted():
+    """Needed by `scheduled_run` and `scheduled`. The drivers have to be imported before."""
+    with intercepting():
+        gc.freeze()
+        yield
+
+
+def scheduled_run(program, chooser=None, **options):
+    """Run a plain or an async function once on the scheduled loop, in this process."""
+    chooser = chooser or DelayChooser(Schedule())
+    handler = signal.getsignal(signal.SIGALRM)
+    try:
+        return run(as_program(program), chooser, **({"patience": 100_000, "limit": 60} | options))
+    finally:
+        signal.signal(signal.SIGALRM, handler)
+
+
+def scheduled(program, chooser=None):
+    """The result of a function in a scheduled run, which has to end well."""
+    results = []
+
+    def plain():
+        results.append(program())
+
+    async def awaiting():
+        results.append(await program())
+
+    found = scheduled_run(awaiting if inspect.iscoroutinefunction(program) else plain, chooser)
+    assert found.ending is None, found.ending
+    return results[0]
