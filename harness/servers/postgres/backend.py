@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
-import hashlib
-import hmac
-import secrets
 import select
-from base64 import b64decode, b64encode
+import ssl
 from collections import deque
+from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from ..contract import Address, Unschedulable
 from ..links import dial
-from . import messages
-from .messages import HEADER, message
+from . import messages, passwords, pausing, tls
+from .messages import HEADER, encoded, message
 
 _CLEAR_TEXT = 3
 _MD5 = 5
 _SASL = 10
 _CHUNK = 1 << 16
+_NOT_YET = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
+STALL = 2.0
+"""Real seconds of silence that suggest that a paused backend holds one of the server's latches."""
 
 
 @dataclass(frozen=True)
@@ -56,11 +59,18 @@ class Backend:
         """The messages with which the server has accepted the login."""
         self.key = b""
         """The process and the secret that a request to cancel must name."""
+        self.is_resetting = False
+        """True if the answer to its last DISCARD ALL has not been read."""
+        self.timeouts: dict[str, int] = {}
+        """The timeouts with which its sessions begin, once they are known."""
         self._buffer = bytearray()
+        self._unsent = bytearray()
         self._unread = deque[bytes]()
         self._poll = select.poll()
         self._poll.register(self.link, select.POLLIN)
         try:
+            self.link = tls.secured(self.link, login.address)
+            self.link.setblocking(False)
             self._log_in()
         except BaseException:
             self.link.close()
@@ -71,29 +81,61 @@ class Backend:
         """The number of the process."""
         return int.from_bytes(self.key[:4])
 
+    @cached_property
+    def can_pause(self) -> bool:
+        """True if its process is within our reach."""
+        return pausing.can_pause(self.pid, self.link)
+
+    def send(self, data: bytes) -> None:
+        """Send what fits. The rest follows while we read, so neither side blocks the other."""
+        self._unsent += data
+        self._write()
+
+    def _write(self) -> None:
+        try:
+            while self._unsent:
+                del self._unsent[: self.link.send(self._unsent[:_CHUNK])]
+        except _NOT_YET:
+            pass
+        except ConnectionError:  # The server's last words may still be read.
+            self._unsent.clear()
+        self._poll.modify(self.link, select.POLLIN | (select.POLLOUT if self._unsent else 0))
+
     def has_message(self, seconds: float) -> bool:
         """Wait for a whole message. False if the server is silent for some real time."""
         while not self._unread:
             if not self._poll.poll(seconds * 1000):
                 return False
+            if self._unsent:
+                self._write()
             self._read()
         return True
 
     def receive(self) -> bytes:
         """The next message."""
-        while not self._unread:
-            self._read()
+        while not (self._unread or self.has_message(STALL)):
+            pausing.resume_all()
         return self._unread.popleft()
 
     def _read(self) -> None:
-        if not (data := self.link.recv(_CHUNK)):
+        try:
+            data = self.link.recv(_CHUNK)  # A record of TLS is smaller, so none of it stays behind.
+        except _NOT_YET:
+            return
+        if not data:
             raise ConnectionResetError("the server has closed the connection")
         self._buffer += data
         self._unread += messages.take_messages(self._buffer)
 
+    def await_exit(self) -> None:
+        """Read to the end. A backend closes its socket after it has freed its locks."""
+        with suppress(OSError):
+            while True:
+                self.receive()
+
     def exchange(self, request: bytes) -> list[bytes]:
         """Send a request, and return all that comes before the server is ready again."""
-        self.link.sendall(request)
+        self.send(request)
         found = []
         while not (response := self.receive()).startswith(b"Z"):
             found.append(response)
@@ -101,14 +143,7 @@ class Backend:
 
     def query(self, sql: str) -> list[list[str]]:
         """Run statements, and return their rows as text. NULL is empty."""
-        rows = []
-        for response in self.exchange(messages.query(sql)):
-            if response.startswith(b"E"):
-                raise ServerError(response)
-            if response.startswith(b"D"):
-                row = messages.values(response, HEADER)
-                rows.append([(value or b"").decode(errors="replace") for value in row])
-        return rows
+        return rows(self.exchange(messages.query(sql)))
 
     def close(self) -> None:
         """Close the connection."""
@@ -118,7 +153,7 @@ class Backend:
         login = self.login
         parameters = [("user", login.user), ("database", login.database), *login.options]
         listed = "".join(f"{name}\0{value}\0" for name, value in parameters)
-        self.link.sendall(message(b"", messages.VERSION.to_bytes(4) + listed.encode() + b"\0"))
+        self.send(message(b"", messages.VERSION.to_bytes(4) + encoded(listed) + b"\0"))
         while True:
             response = self._accepted()
             if response.startswith(b"R") and (method := int.from_bytes(response[HEADER:9])):
@@ -140,29 +175,26 @@ class Backend:
             raise Unschedulable("it logs in to PostgreSQL by other means than a password")
         if self.login.password is None:
             raise PasswordNeeded
-        secret = self.login.password.encode()
+        password = self.login.password
         if method == _SASL:
-            self._scram(secret)
-            return
-        if method == _MD5:
-            stored = hashlib.md5(secret + self.login.user.encode()).hexdigest()
-            secret = b"md5" + hashlib.md5(stored.encode() + salt).hexdigest().encode()
-        self.link.sendall(message(b"p", secret + b"\0"))
+            passwords.scram(password, self._challenge)
+        elif method == _MD5:
+            self.send(message(b"p", passwords.md5_proof(self.login.user, password, salt) + b"\0"))
+        else:
+            self.send(message(b"p", encoded(password) + b"\0"))
 
-    def _scram(self, password: bytes) -> None:
-        """SCRAM-SHA-256, as in RFC 5802."""
-        client_first = b"n=,r=" + b64encode(secrets.token_bytes(18))
-        initial = b"n,," + client_first
-        self.link.sendall(message(b"p", b"SCRAM-SHA-256\0" + len(initial).to_bytes(4) + initial))
-        server_first = self._accepted()[9:]
-        given = {part[:1]: part[2:] for part in server_first.split(b",")}
-        salted = hashlib.pbkdf2_hmac("sha256", password, b64decode(given[b"s"]), int(given[b"i"]))
-        client_key = hmac.digest(salted, b"Client Key", "sha256")
-        client_final = b"c=biws,r=" + given[b"r"]
-        signed = b",".join((client_first, server_first, client_final))
-        signature = hmac.digest(hashlib.sha256(client_key).digest(), signed, "sha256")
-        proof = bytes(a ^ b for a, b in zip(client_key, signature, strict=True))
-        self.link.sendall(message(b"p", client_final + b",p=" + b64encode(proof)))
-        server_key = hmac.digest(salted, b"Server Key", "sha256")
-        if self._accepted()[9:] != b"v=" + b64encode(hmac.digest(server_key, signed, "sha256")):
-            raise ConnectionRefusedError("the server does not know the password")
+    def _challenge(self, response: bytes) -> bytes:
+        self.send(message(b"p", response))
+        return self._accepted()[9:]
+
+
+def rows(responses: Iterable[bytes]) -> list[list[str]]:
+    """The rows of an answer as text. NULL is empty. Raises ServerError."""
+    found = []
+    for response in responses:
+        if response.startswith(b"E"):
+            raise ServerError(response)
+        if response.startswith(b"D"):
+            row = messages.values(response, HEADER)
+            found.append([(value or b"").decode(errors="replace") for value in row])
+    return found

@@ -10,6 +10,7 @@ CANCEL_REQUEST = 80877102
 TLS_REQUEST = 80877103
 GSS_REQUEST = 80877104
 HEADER = 5
+ASIDE_KINDS = b"CCPBECC"
 
 
 def message(kind: bytes, body: bytes = b"") -> bytes:
@@ -17,9 +18,40 @@ def message(kind: bytes, body: bytes = b"") -> bytes:
     return kind + (len(body) + 4).to_bytes(4) + body
 
 
+def decoded(data: bytes, codec: str = "utf-8") -> str:
+    """Text from which `encoded` restores the bytes, also those that are not valid."""
+    return data.decode(codec, "surrogateescape")
+
+
+def encoded(text: str, codec: str = "utf-8") -> bytes:
+    """See `decoded`."""
+    return text.encode(codec, "surrogateescape")
+
+
+def aside(sql: str) -> bytes:
+    """Messages that run a statement, and spare the client's unnamed statement and portal."""
+    name = b"quorate_aside\0"
+    close = message(b"C", b"P" + name) + message(b"C", b"S" + name)
+    parse = message(b"P", name + encoded(sql) + bytes(3))
+    return (
+        close
+        + parse
+        + message(b"B", name + name + bytes(6))
+        + message(b"E", name + bytes(4))
+        + close
+    )
+
+
+def error(severity: str, code: str, text: str, **more: str) -> bytes:
+    """An ErrorResponse. `more` are further fields by their letters."""
+    fields = {"S": severity, "V": severity, "C": code, "M": text} | more
+    listed = "".join(f"{letter}{value}\0" for letter, value in fields.items() if value)
+    return message(b"E", encoded(listed) + b"\0")
+
+
 def query(sql: str) -> bytes:
     """A simple query."""
-    return message(b"Q", sql.encode() + b"\0")
+    return message(b"Q", encoded(sql) + b"\0")
 
 
 SYNC = message(b"S")
@@ -51,7 +83,7 @@ def values(body: bytes, start: int = 0) -> Iterator[bytes | None]:
         at += max(size, 0)
 
 
-def error_fields(response: bytes) -> dict[str, str]:
+def error_fields(response: bytes, codec: str = "utf-8") -> dict[str, str]:
     """The fields of an ErrorResponse by their letters: `C` is the SQLSTATE, and `M` the message."""
-    fields = response[HEADER:].decode(errors="replace").split("\0")
+    fields = response[HEADER:].decode(codec, "replace").split("\0")
     return {field[0]: field[1:] for field in fields if field}

@@ -3,29 +3,67 @@
 from __future__ import annotations
 
 import os
-from collections import defaultdict
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from .backend import Backend, Login
+from ....support.limits import Deadline
+from ..contract import Unschedulable
+from . import messages
+from .backend import Backend, Login, ServerError, rows
 
-_idle = defaultdict[Login, list[Backend]](list)
+CAPACITY = 12
+"""The idle backends of a process. A server has 100 in all by default, which the workers share."""
+_TOO_MANY_CONNECTIONS = "53300"
+_PATIENCE = 3.0  # real seconds in which a full server may get room
+_DISCARD = messages.query("DISCARD ALL")
+
+_idle: list[Backend] = []
 os.register_at_fork(after_in_child=_idle.clear)
 
 
 def take(login: Login) -> Backend:
     """A backend in the state of a new one."""
-    while _idle[login]:
-        backend = _idle[login].pop()
-        if _is_alive(backend):
+    for backend in [backend for backend in _idle if backend.login == login]:
+        _idle.remove(backend)
+        if _is_usable(backend):
             return backend
         backend.close()
-    return Backend(login)
+    return _connect(login)
+
+
+def _connect(login: Login) -> Backend:
+    deadline = Deadline(_PATIENCE)
+    while True:
+        try:
+            return Backend(login)
+        except ServerError as error:
+            if error.code != _TOO_MANY_CONNECTIONS:
+                raise
+            if deadline.is_over:
+                raise Unschedulable(
+                    f"it needs more connections than PostgreSQL grants ({error}); "
+                    "use fewer workers, or raise the server's limit"
+                ) from None
+        close_idle()
+        time.sleep(0.05)
 
 
 def give_back(backend: Backend) -> None:
     """Keep a backend that is in the state of a new one."""
-    _idle[backend.login].append(backend)
+    _idle.append(backend)
+    if len(_idle) > CAPACITY:
+        _idle.pop(0).close()
+
+
+def recycle(backend: Backend, *, waits: bool) -> None:
+    """Reset a backend outside a transaction, and keep it. Unless it `waits`, the next user does."""
+    backend.send(_DISCARD)
+    backend.is_resetting = True
+    if not waits or _is_usable(backend):
+        give_back(backend)
+    else:
+        backend.close()
 
 
 @contextmanager
@@ -42,13 +80,15 @@ def borrowed(login: Login) -> Iterator[Backend]:
 
 def close_idle() -> None:
     """Close all that are kept. They would keep their database from being dropped or copied."""
-    for backends in _idle.values():
-        while backends:
-            backends.pop().close()
+    while _idle:
+        _idle.pop().close()
 
 
-def _is_alive(backend: Backend) -> bool:
+def _is_usable(backend: Backend) -> bool:
     try:
+        if backend.is_resetting:
+            backend.is_resetting = False
+            rows(backend.exchange(b""))
         return not backend.has_message(0)
-    except OSError:
+    except (OSError, ServerError):
         return False

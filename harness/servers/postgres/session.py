@@ -79,7 +79,7 @@ class PostgresSession:
         else:
             self._expect(request.kinds)
             self.is_in_transaction = True
-            self._backend.link.sendall(request.payload)
+            self._backend.send(request.payload)
 
     def _open(self, payload: bytes) -> None:
         code = int.from_bytes(payload[4:8])
