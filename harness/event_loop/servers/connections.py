@@ -52,6 +52,8 @@ class RoundTrip:
     actor: str
     file: str = ""
     line: int = 0
+    is_repeat: bool = False
+    """True if the driver has sent it again by itself, after its answer was lost."""
 
     @property
     def place(self) -> str:
@@ -91,6 +93,8 @@ class ServerConnections:
         self.log: list[LogEntry] = []
         self.loses_answer: Callable[[ServerConnection, RoundTrip], bool] = lambda *_: False
         """Is asked after each commit. If it says so, the connection breaks before the answer."""
+        self.on_request: list[Callable[[ServerConnection, RoundTrip], None]] = []
+        """Each is told of a request before it leaves, in the task or thread that makes it."""
         self.sweep: Callable[[], bool] = bool
         """Takes what native code has written or closed unnoticed. True if there was anything."""
         self._servers: dict[Address, Server] = {}
@@ -235,6 +239,8 @@ class ServerConnection:
                 trip.file = frame.f_code.co_filename
                 trip.line = frame.f_lineno
             del frame
+            for observe in self._connections.on_request:
+                observe(self, trip)
             if blocks and request.is_point and self._scheduler.ending is None:
                 self._exchange(trip)
             else:
