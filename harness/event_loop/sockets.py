@@ -517,8 +517,9 @@ class SocketEndpoint:
         data = bytes(self._data[:size])
         if not data and not self._eof:
             self._raise_pending()
-        if self.peer is not None and not flags & _PEEK:
+        if not flags & _PEEK:
             del self._data[:size]
+        if self.peer is not None and not flags & _PEEK:
             if self.peer._unread >= _WINDOW:
                 self.peer._stir()
             self.peer._unread -= len(data)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from random import Random
 from typing import Protocol
 
 from ...support.omissions import Omission
@@ -22,6 +23,10 @@ class RunClock(Protocol):
     now: float
     began: float
     wall: int
+
+    @property
+    def entropy(self) -> Random:
+        """Chance that a saved schedule repeats."""
 
 
 @dataclass(eq=False, repr=False)

@@ -6,10 +6,15 @@ from collections.abc import Callable
 
 from .contract import Address, RunClock, Server
 from .postgres.server import PostgresServer
+from .redis.server import RedisServer
 
 WireProtocol = Callable[[Address, RunClock], Server]
 
-DRIVERS: dict[str, WireProtocol] = {"asyncpg": PostgresServer, "pg8000": PostgresServer}
+DRIVERS: dict[str, WireProtocol] = {
+    "asyncpg": PostgresServer,
+    "pg8000": PostgresServer,
+    "redis": RedisServer,
+}
 """By the name of a package."""
 
 known_servers: dict[Address, WireProtocol] = {}

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any
+import select
+from typing import Any, Self
 
 from ..contract import Address
 from ..links import dial
@@ -17,6 +18,11 @@ _MAP = ord("%")
 
 class ReplyError(Exception):
     """The server has answered with an error."""
+
+    @property
+    def frame(self) -> bytes:
+        """The error as the server sends it."""
+        return f"-{self}\r\n".encode()
 
 
 def bulk(word: Word) -> bytes:
@@ -70,6 +76,13 @@ def decode(frame: bytes) -> Any:
     return int(data) if line.startswith(b":") else data
 
 
+def checked(frame: bytes) -> Any:
+    """Decode a frame. Raises ReplyError."""
+    if isinstance(answer := decode(frame), ReplyError):
+        raise answer
+    return answer
+
+
 class RedisClient:
     """A connection that blocks in real time. OSError means that it is broken."""
 
@@ -77,12 +90,22 @@ class RedisClient:
         self.link = dial(address)
         self._buffer = bytearray()
 
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
     def call(self, *words: Word) -> Any:
         """Run a command and decode its answer. Raises ReplyError."""
         self.link.sendall(encode(*words))
-        if isinstance(answer := decode(self.receive()), ReplyError):
-            raise answer
-        return answer
+        return checked(self.receive())
+
+    def has_data(self, patience: float) -> bool:
+        """True if something arrives within so many seconds."""
+        poll = select.poll()
+        poll.register(self.link, select.POLLIN)
+        return bool(self._buffer or poll.poll(patience * 1000))
 
     def receive(self) -> bytes:
         """Wait for the next frame."""

@@ -1,0 +1,112 @@
+"""The scripts and functions of a run. The server's own are common to all, and are left alone."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+
+from ..contract import Address, Unschedulable
+from . import resp, scripts
+from .commands import Command
+from .keyspace import Keyspace, refusal
+from .resp import ReplyError
+
+_libraries = defaultdict[Address, dict[bytes, tuple[bytes, list[bytes]]]](dict)
+"""The code and functions of each library. They outlast a run, since a program may load once."""
+
+
+class StoredPrograms:
+    """Answers SCRIPT and FUNCTION. ReplyError is the answer for the client."""
+
+    def __init__(self, keyspace: Keyspace) -> None:
+        self._keyspace = keyspace
+        self._known = _libraries[keyspace.named_address]
+        self._since_flush: set[bytes] | None = None
+        self._loaded: set[bytes] = set()
+        self._deleted: set[bytes] = set()
+
+    def script(self, command: Command) -> bytes:
+        """The Lua for a command of the families EVAL and FCALL."""
+        given = command.words[1]
+        if command.name.startswith("FCALL"):
+            return scripts.of_library(self._library_with(given))
+        if not command.name.startswith("EVALSHA"):
+            self._load_script(given)
+            return given
+        if (text := self._text(given.lower())) is not None:
+            return text
+        with self._keyspace.dial(self._keyspace.named_address) as client:
+            if self._since_flush is None and client.call("SCRIPT", "EXISTS", given) == [1]:
+                raise Unschedulable(
+                    "it calls a script of Redis whose text it has not kept; "
+                    "keep the text in a variable, or use register_script"
+                )
+        raise ReplyError("NOSCRIPT No matching script. Please use EVAL.")
+
+    def answer(self, command: Command) -> bytes:
+        """Carry out a command of the families SCRIPT and FUNCTION."""
+        arguments = command.words[2:]
+        match command.name:
+            case "SCRIPT LOAD":
+                return resp.bulk(self._load_script(arguments[0]))
+            case "SCRIPT EXISTS":
+                flags = [b":%d\r\n" % (self._text(name.lower()) is not None) for name in arguments]
+                return b"*%d\r\n%b" % (len(flags), b"".join(flags))
+            case "SCRIPT FLUSH":
+                self._since_flush = set()
+            case "FUNCTION LOAD":
+                return resp.bulk(self._load_library(command))
+            case "FUNCTION DELETE" | "FUNCTION FLUSH":
+                self._read_libraries()
+                present = self._known.keys() - self._deleted
+                names = present if command.name == "FUNCTION FLUSH" else {*arguments}
+                if not names <= present:
+                    raise ReplyError("ERR Library not found")
+                self._deleted |= names
+            case _:
+                raise refusal(command.name)
+        return resp.OK
+
+    def _text(self, digest: bytes) -> bytes | None:
+        is_flushed = self._since_flush is not None and digest not in self._since_flush
+        return None if is_flushed else scripts.text_of(digest)
+
+    def _load_script(self, text: bytes) -> bytes:
+        self._keyspace.load(text)
+        digest = scripts.remember(text)
+        if self._since_flush is not None:
+            self._since_flush.add(digest)
+        return digest
+
+    def _load_library(self, command: Command) -> bytes:
+        code = command.words[-1]
+        if (found := re.match(rb"#!lua .*?name=(\w+)", code, re.IGNORECASE)) is None:
+            raise ReplyError("ERR Missing library metadata")
+        name = found[1]
+        if name in self._loaded - self._deleted and not command.option(b"REPLACE", 2):
+            raise ReplyError(f"ERR Library '{name.decode()}' already exists")
+        self._learn(name, code)
+        self._loaded.add(name)
+        self._deleted.discard(name)
+        return name
+
+    def _learn(self, name: bytes, code: bytes) -> None:
+        number = next(iter(self._keyspace.numbers))
+        _, functions = resp.decode(self._keyspace.evaluate(number, scripts.of_library(code)))
+        if isinstance(functions, ReplyError):
+            raise functions
+        self._known[name] = code, functions
+
+    def _read_libraries(self) -> None:
+        with self._keyspace.dial(self._keyspace.named_address) as client:
+            for _, name, *_, code in client.call("FUNCTION", "LIST", "WITHCODE"):
+                if name not in self._known:
+                    self._learn(name, code)
+
+    def _library_with(self, function: bytes) -> bytes:
+        if not any(function in functions for _, functions in self._known.values()):
+            self._read_libraries()
+        for name, (code, functions) in self._known.items():
+            if function in functions and name not in self._deleted:
+                return code
+        raise ReplyError("ERR Function not found")

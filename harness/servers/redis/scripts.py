@@ -1,0 +1,111 @@
+"""Wraps the program's Lua in `translation.lua`, and finds the text that belongs to a digest."""
+
+from __future__ import annotations
+
+import gc
+import hashlib
+import re
+import sys
+from functools import cache, lru_cache
+from pathlib import Path
+from typing import Any
+
+from .expiry import SHIFT
+
+ONE_COMMAND = b"return redis.pcall(unpack(ARGV))"
+UNCONTROLLED = (
+    *("HRANDFIELD", "ZRANDMEMBER", "OBJECT IDLETIME", "OBJECT FREQ", "XINFO CONSUMERS"),
+    *("HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT", "HGETEX", "HSETEX", "MSETEX"),
+    "PUBSUB NUMPAT",
+)
+"""The commands that depend on real time, chance or other workers, and are not translated."""
+
+_LIBRARY = b"""local functions = {} \
+function redis.register_function(name, callback) \
+if type(name) == 'table' then name, callback = name.function_name, name.callback end \
+functions[name] = callback end; (function() --%b
+end)()
+if #ARGV > 0 then return functions[table.remove(ARGV)](KEYS, ARGV) end
+local names = {}
+for name in pairs(functions) do table.insert(names, name) end
+return names"""
+_NEARBY = 3  # references from a local variable
+_texts: dict[bytes, bytes | None] = {}
+
+
+@cache
+def _translation() -> bytes:
+    return Path(__file__).with_name("translation.lua").read_bytes()
+
+
+@cache
+def translated_commands() -> frozenset[bytes]:
+    """The names that have a handler, in lower case."""
+    return frozenset(re.findall(rb"handlers\.(\w+)", _translation()))
+
+
+def digest(script: bytes) -> bytes:
+    """The name by which EVALSHA knows a script."""
+    return hashlib.sha1(script, usedforsecurity=False).hexdigest().encode()
+
+
+@lru_cache(maxsize=256)
+def wrapped(script: bytes) -> tuple[bytes, bytes]:
+    """The script that the server gets, and its digest. Lines keep their numbers."""
+    shebang = b""
+    if script.startswith(b"#!"):
+        shebang, newline, script = script.partition(b"\n")
+        shebang += newline
+    uncontrolled = ", ".join(f"['{name}'] = true" for name in UNCONTROLLED)
+    lines = [
+        b"%blocal function program(redis, server) %b" % (shebang, script),
+        f"end local SHIFT, UNCONTROLLED = {SHIFT}, {{{uncontrolled}}}".encode(),
+        _translation(),
+    ]
+    text = b"\n".join(lines)
+    return text, digest(text)
+
+
+def of_library(code: bytes) -> bytes:
+    """A script that calls the function which its last argument names, or else lists all."""
+    return _LIBRARY % code
+
+
+def remember(script: bytes) -> bytes:
+    """Keep a script for later runs, as the server would, and return its digest."""
+    name = digest(script)
+    _texts[name] = script
+    return name
+
+
+def text_of(name: bytes) -> bytes | None:
+    """The script with a digest, if the program has it anywhere.
+
+    It may have been loaded before the run, and the server does not give it back. Finding it also
+    spares the first run a NOSCRIPT, so that the driver does the same in all runs.
+    """
+    if name not in _texts:
+        variables: list[object] = []
+        frame: Any = sys._getframe(1)
+        while frame is not None:
+            variables += frame.f_locals.values()
+            frame = frame.f_back
+        nearby = _search(name, variables, _NEARBY)
+        _texts[name] = nearby or _search(name, [sys.modules, *variables, *gc.get_objects()])
+        variables.clear()
+    return _texts[name]
+
+
+def _search(name: bytes, objects: list[Any], depth: int = sys.maxsize) -> bytes | None:
+    seen: set[int] = set()
+    while objects and depth >= 0:
+        fresh = {id(found): found for found in objects if id(found) not in seen}
+        seen.update(fresh)
+        for found in fresh.values():
+            text = found.encode(errors="replace") if type(found) is str else found
+            is_likely = type(text) is bytes and (b"return" in text or b"call" in text)
+            if is_likely and digest(text) == name:
+                return bytes(text)
+        objects = gc.get_referents(*fresh.values())
+        depth -= 1
+    return None

@@ -1,0 +1,171 @@
+"""Turns a command of the program into one for the server, and the server's reply back."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+
+from ....support.omissions import OmissionKind
+from . import resp, scripts
+from .commands import Command
+from .keyspace import Keyspace, refusal
+from .programs import StoredPrograms
+from .resp import ReplyError
+
+_HARMLESS_ADMINISTRATION = "CONFIG GET", "CLIENT LIST", "CLIENT NO-EVICT"
+_REFUSED = "SWAPDB", "MIGRATE", "RESET", "CLIENT REPLY", "CLIENT TRACKING"
+_SETS = "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP"
+_MOST_WORDS = 3000  # for the stack of Lua
+
+
+@dataclass
+class Translation:
+    """A frame for the server, and a function from its reply to the client's."""
+
+    frame: bytes
+    finish: Callable[[bytes], bytes] = bytes
+
+
+def _answered(frame: bytes) -> Translation:
+    """An answer of our own. The server still gets a command, which keeps its place in MULTI."""
+    return Translation(resp.encode("PING"), lambda _: frame)
+
+
+def _replaced(command: Command, index: int, word: resp.Word) -> bytes:
+    words: list[resp.Word] = [*command.words]
+    words[index] = word
+    return resp.encode(*words)
+
+
+def without_timeout(command: Command) -> tuple[bytes, float] | None:
+    """For a command that may block, a frame that waits for ever, and its timeout in seconds."""
+    index: int | None = None
+    is_in_seconds = command.name.startswith("B")
+    match command.name:
+        case "BLPOP" | "BRPOP" | "BLMOVE" | "BRPOPLPUSH" | "BZPOPMIN" | "BZPOPMAX":
+            index = -1
+        case "WAIT" | "WAITAOF":
+            index = -1
+        case "BLMPOP" | "BZMPOP":
+            index = 1
+        case "XREAD" | "XREADGROUP":
+            first = 4 if command.words[1].upper() == b"GROUP" else 1
+            index = command.option(b"BLOCK", first, command.option(b"STREAMS", first))
+    if index is None:
+        return None
+    try:
+        timeout = float(command.words[index]) if is_in_seconds else int(command.words[index]) / 1000
+    except ValueError:
+        return None
+    if not 0 <= timeout < math.inf:
+        return None
+    return _replaced(command, index, 0), timeout or math.inf
+
+
+class Translator:
+    """Knows the database and the version of RESP that a connection has chosen."""
+
+    def __init__(self, keyspace: Keyspace, programs: StoredPrograms) -> None:
+        self._keyspace = keyspace
+        self._programs = programs
+        self.number = 0
+        self.version = 2
+
+    def translate(self, command: Command, request: Command) -> Translation:
+        """Translate a command that is a request, or a part of one."""
+        info = self._keyspace.describe(command.name)
+        if not info.accepts(len(command.words)):
+            return Translation(command.payload)
+        if command.name in scripts.UNCONTROLLED:
+            request.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(command.name),)
+        if (special := self._program(command, request) or self._special(command, request)) is None:
+            is_admin = b"admin" in info.flags and command.name not in _HARMLESS_ADMINISTRATION
+            if is_admin or command.name in _REFUSED or command.name.endswith("SUBSCRIBE"):
+                raise refusal(command.name if command is request else f"{command.name} in MULTI")
+            if b"nondeterministic_output" in info.flags and not request.omissions:
+                request.omissions += (OmissionKind.SERVER_VALUE.of(command.name),)
+        return special or Translation(command.payload)
+
+    def _program(self, command: Command, request: Command) -> Translation | None:
+        name = command.name
+        try:
+            if name.startswith(("SCRIPT", "FUNCTION")):
+                return _answered(self._programs.answer(command))
+            if not name.startswith(("EVAL", "FCALL")):
+                return None
+            _, called, keys, *rest = command.words
+            if keys.isdigit() and int(keys) > len(rest):
+                return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
+            if name.startswith("FCALL"):
+                rest.append(called)
+            return self._in_lua(self._programs.script(command), [keys, *rest], command, request)
+        except ReplyError as error:
+            return _answered(error.frame)
+
+    def _special(self, command: Command, request: Command) -> Translation | None:
+        words = command.words
+        match command.name, words[1:]:
+            case "SET", [_, _]:
+                return None
+            case "SELECT" | "MOVE" | "COPY", _:
+                return self._with_database(command)
+            case "CONFIG SET", [_, b"notify-keyspace-events", events]:
+                return Translation(_replaced(command, -1, events + self._keyspace.events()))
+            case "XREADGROUP", _:  # It may block, which it cannot in Lua.
+                adopt = partial(self._adopt_deliveries, self.number, command, request)
+                return Translation(command.payload, adopt)
+        if words[0].lower() not in scripts.translated_commands():
+            return None
+        if len(words) > _MOST_WORDS:
+            raise refusal(f"{command.name} with more than {_MOST_WORDS} arguments")
+        return self._in_lua(scripts.ONE_COMMAND, [b"0", *words], command, request)
+
+    def _with_database(self, command: Command) -> Translation | None:
+        index = command.option(b"DB", 3) if command.name == "COPY" else -1
+        if index is None or not command.words[index].isdigit():
+            return None
+        number = int(command.words[index])
+        try:
+            frame = _replaced(command, index, self._keyspace.lease(number))
+        except ReplyError as error:
+            return _answered(error.frame)
+        if command.name == "SELECT":
+            self.number = number
+        return Translation(frame)
+
+    def _in_lua(
+        self, script: bytes, arguments: list[bytes], command: Command, request: Command
+    ) -> Translation:
+        keyspace = self._keyspace
+        number = self.number
+
+        def finish(frame: bytes) -> bytes:
+            reply = keyspace.unwrap(frame, number, request)
+            if self.version == 2:
+                return reply or b"$-1\r\n"
+            return _in_version_3(command.name, reply or b"_\r\n")
+
+        verb = "EVALSHA_RO" if command.name.endswith("_RO") else "EVALSHA"
+        frame = resp.encode(verb, keyspace.load(script), *arguments, keyspace.context(number))
+        return Translation(frame, finish)
+
+    def _adopt_deliveries(
+        self, number: int, command: Command, request: Command, reply: bytes
+    ) -> bytes:
+        if resp.elements(reply):
+            words = b"adopt deliveries", *command.words[1:]
+            notes = self._keyspace.evaluate(number, scripts.ONE_COMMAND, *words)
+            self._keyspace.unwrap(notes, number, request)
+        return reply
+
+
+def _in_version_3(name: str, reply: bytes) -> bytes:
+    """Sets and maps leave Lua as lists, since its tables would lose their order."""
+    if reply.startswith(b"*") and name in _SETS:
+        return b"~" + reply[1:]
+    if reply.startswith(b"*") and name == "HGETALL":
+        header, _, cells = reply.partition(b"\r\n")
+        return b"%%%d\r\n%b" % (int(header[1:]) // 2, cells)
+    return reply
