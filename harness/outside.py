@@ -20,6 +20,7 @@ _SLOTS = 256  # the number of notes
 _SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
 _OMITTED = "o"  # marks a note that has the name of an omission's kind, and its subject
+_RELAYED = "s"  # the note that a run has used a real server under the scheduler
 
 _record: OutsideRecord | None = None
 
@@ -131,6 +132,17 @@ def has_blocked(line: str) -> bool:
 def has_connected() -> bool:
     """True if native code has used a real connection."""
     return _record is not None and bool(_record.places(Contact.CONNECTED))
+
+
+def note_relay() -> None:
+    """Note that a run has a scheduled connection to a real server."""
+    if _record is not None:
+        _record._add(_RELAYED)
+
+
+def has_relayed() -> bool:
+    """True if a run has had such a connection. It then costs many times as much as one without."""
+    return _record is not None and bool(_record._notes(_RELAYED))
 
 
 def stalled_lines(stall: WorkerStalled) -> list[str]:

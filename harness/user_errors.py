@@ -67,7 +67,7 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
     if isinstance(error, ImportError) or (is_apart and isinstance(error, OSError)):
         return False  # The code is not installed, or cannot be reached.
     modules = [frame.f_globals for frame in frames if _is_projects(frame.f_code.co_filename)]
-    adapters = [module for module in modules if _is_adapters(module)]
+    adapters = [module for module in modules if is_adapters_module(module)]
     # An adapter that imports no code of the project has it in its own file, or in a library.
     is_alone = not is_apart and not any(map(_imports_code, adapters))
     in_library = False
@@ -76,7 +76,7 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
         owner = type(frame.f_locals.get("self"))
         if not _is_projects(file):
             in_library |= is_foreign(file)
-        elif not _is_adapters(frame.f_globals):
+        elif not is_adapters_module(frame.f_globals):
             return True
         elif not is_alone or _is_driving(owner):
             break
@@ -87,7 +87,7 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
 
 def is_adapters_frame(frame: FrameType) -> bool:
     """True for a frame of an adapter's module; or of its session, if the code is there as well."""
-    if not _is_adapters(frame.f_globals):
+    if not is_adapters_module(frame.f_globals):
         return False
     return _imports_code(frame.f_globals) or _is_driving(type(frame.f_locals.get("self")))
 
@@ -114,7 +114,7 @@ def _is_driving(kind: type) -> bool:
     return is_adapter or hasattr(kind, "project") or issubclass(kind, Spec)
 
 
-def _is_adapters(module: dict[str, Any]) -> bool:
+def is_adapters_module(module: dict[str, Any]) -> bool:
     """True for the globals of a module that has a session or a spec, or uses the harness."""
     classes = (value for value in module.values() if issubclass(type(value), type))
     return any(map(_is_driving, classes)) or uses_harness(module)
@@ -129,7 +129,8 @@ def _imports_code(module: dict[str, Any]) -> bool:
     """True if a module imports one of the project that is neither an adapter's nor a spec's."""
     others = (vars(imported) for imported in _imported(module))
     return any(
-        _is_projects(other.get("__file__") or "<") and not _is_adapters(other) for other in others
+        _is_projects(other.get("__file__") or "<") and not is_adapters_module(other)
+        for other in others
     )
 
 

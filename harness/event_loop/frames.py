@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
 from typing import Any
 
+from ..servers.protocols import is_database_library
 from ..user_errors import is_foreign, place
 from ..user_errors import is_own as is_own
 
@@ -71,6 +72,11 @@ def caller() -> str:
     lines = thread_stack(sys._getframe(1))
     entered = [at for at, (frame, _) in enumerate(lines) if frame.f_code.co_name == "_run_once"]
     return innermost_line(lines[entered[-1] if entered else 0 :])
+
+
+def is_database_frame(frame: FrameType) -> bool:
+    """True for a frame of a database's driver, or of a library on top of one."""
+    return is_database_library(frame.f_globals.get("__name__", ""))
 
 
 def function_name(qualified: str) -> str:

@@ -1,21 +1,41 @@
 """The moments within a step at which something else can happen: both ends of each await.
 
-In a threaded service, so are the points of its threads.
+In a threaded service, so are the points of its threads. Code on a real server has a moment before
+each request and after each commit. These are counted apart, and those within its drivers not at
+all, since they come and go with caches.
 """
 
 from __future__ import annotations
 
 import asyncio
+import sys
+from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterator
 from contextvars import Context
-from typing import Any
+from typing import Any, NamedTuple
 
-from ..user_errors import is_foreign
-from .frames import Line, await_stack
+from ..user_errors import is_foreign, is_own
+from .frames import Line, await_stack, is_database_frame
 from .hosts import detach, host_of, task_of
 from .loop import SimulatedLoop
+from .resources import Moment, Point, PointKind
 from .scheduler import TaskGroup
+from .servers.connections import RoundTrip, ServerConnection
 from .threads import ScheduledThread, wait
+
+REQUESTS = "requests"
+COMMITTED = "committed requests"
+"""The names under which the moments before requests, and those after commits, are counted."""
+
+
+class TripStop(NamedTuple):
+    """A round trip of a task or thread of a `host`, which stands at a gate."""
+
+    trip: RoundTrip
+    user: Any
+    host: TaskGroup | None
+    point: Point
+    gate: TaskGroup
 
 
 class StepMoments:
@@ -25,7 +45,7 @@ class StepMoments:
     `is_within_turn` if it lies between two tasks that go on in the same turn of the loop.
     """
 
-    def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
+    def __init__(self, loop: SimulatedLoop, tell: Callable[[Moment], None]) -> None:
         self._loop = loop
         self._tell = tell
         self._outer = loop.before_turn
@@ -47,11 +67,19 @@ class StepMoments:
         self.after_work: Callable[[int], None] = lambda _: None
         """Is told the last moment's number before and after threads or timers' callbacks run."""
         self._has_taskless_work = False
+        self.stop: TripStop | None = None
+        """The round trip, while its moment is told of."""
+        self.stops_jobs = True
+        """False if only the threads of a service stop at round trips, since a crash holds those."""
+        self._stops = deque[TripStop]()
+        self._kept = deque[TripStop]()
+        self._trips = Counter[str]()
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
         self.has_run = True
         self._loop.before_turn = self._before_turn
+        self._loop.servers.gate = self._gate
         if self._service is not None:
             self._service.at_moment = self._stop
         else:
@@ -64,6 +92,60 @@ class StepMoments:
         self._stopped.clear()
         if self._service is not None:
             self._service.at_moment = None
+        self._loop.servers.gate = None
+        while self._stops:
+            self._stops.pop().gate.held = False
+
+    def _gate(
+        self, connection: ServerConnection, trip: RoundTrip, *, blocks: bool
+    ) -> TaskGroup | None:
+        """See `Gatekeeper`. The loop's own thread cannot stand still."""
+        user = connection.user
+        if isinstance(user, ScheduledThread):
+            can_stop = (self._service or self.stops_jobs) and not self._loop.threads.is_importing
+        else:
+            can_stop = not blocks
+        if not can_stop:
+            return None
+        where = f"{connection.server.name} ({trip.place})"
+        point = Point(PointKind.WRITE, REQUESTS, f"before a request to {where}")
+        if trip.request.commits:
+            point = Point(PointKind.COMMIT, COMMITTED, f"after a commit to {where}")
+        gate = TaskGroup(point.text, held=True)
+        self._stops.append(TripStop(trip, user, connection.host, point, gate))
+        self._woken[user] = None
+        self._loop.call_soon(int, context=Context())
+        return gate
+
+    def _reach_stops(self) -> None:
+        while self._stops:
+            stop = self.stop = self._stops.popleft()
+            stop.gate.held = False
+            self._trips[stop.point.resource] += 1
+            self.is_within_turn = False
+            self._tell(Moment(stop.point.resource, self._trips[stop.point.resource]))
+            self.stop = None
+
+    def _keep_stop(self) -> None:
+        if self.stop is not None:
+            self.stop.gate.held = True
+            self._kept.append(self.stop)
+
+    def let_go(self) -> None:
+        """Let a round trip go on that `preempt` or `hold` has kept."""
+        while self._kept:
+            self._kept.pop().gate.held = False
+
+    async def alternate(self, most: int) -> None:
+        """After `end`, let so many round trips pass one at a time, in the order of their coming."""
+        self._loop.servers.gate = self._gate
+        self._stops += self._kept
+        for _ in range(most):
+            await self._loop.idle()
+            if not self._stops:
+                break
+            self._stops.popleft().gate.held = False
+        self.end()
 
     def _threads(self) -> list[ScheduledThread]:
         threads = self._loop.threads.alive.values()
@@ -97,6 +179,8 @@ class StepMoments:
         """Stop a thread until the next turn, unless the loop's thread needs it to go on."""
         loop = self._loop
         stopped = self._stopped
+        if loop.servers.is_used and _is_in_library(sys._getframe(1)):
+            return
         self.has_run = True
         stopped.add(thread)
         self._woken[thread] = None
@@ -104,7 +188,11 @@ class StepMoments:
         wait(loop.scheduler, lambda: thread not in stopped or loop.threads.is_main_waiting, None)
 
     def preempt(self) -> None:
-        """Keep the threads that have stopped at this moment there, until nothing else can run."""
+        """Keep the threads that have stopped at this moment there, until nothing else can run.
+
+        A round trip is kept until `let_go`.
+        """
+        self._keep_stop()
         stopped = self._stopped
         self._stopped = set()
         if stopped:
@@ -114,6 +202,10 @@ class StepMoments:
         if self._outer is not None:
             self._outer()
         self._report_work()
+        if self._stops:
+            self._reach_stops()
+            if self._loop.before_turn != self._before_turn:
+                return
         due = dict.fromkeys(self._due())
         self._woken |= due
         self.has_run |= self._has_callback_run()
@@ -138,9 +230,16 @@ class StepMoments:
             self._reach(is_within_turn=True)
 
     def _reach(self, *, is_within_turn: bool) -> None:
+        if self._loop.servers.is_used and not self._stopped and self._is_in_drivers():
+            return
         self._count = self._count + 1
         self.is_within_turn = is_within_turn
-        self._tell(self._count)
+        self._tell(Moment(number=self._count))
+
+    def _is_in_drivers(self) -> bool:
+        """True if the step waits for a server, and none of its tasks goes on elsewhere."""
+        waiting = {x for x in self.working() if any(is_database_frame(f) for f, _ in _stack(x))}
+        return bool(waiting) and waiting.issuperset(self._due())
 
     def _due(self) -> Iterator[Any]:
         tasks = map(task_of, self._loop._ready)
@@ -158,6 +257,8 @@ class StepMoments:
             for thread in threads
             if thread in self._stopped or (thread.until and thread.until())
         }
+        if self.stop is not None:
+            due.add(self.stop.user)
         return [
             worker
             for worker in (*woken, *threads)
@@ -188,6 +289,7 @@ class StepMoments:
             if not _is_sleep(timer):
                 timer.cancel()
         self._held |= dict.fromkeys(working)
+        self._keep_stop()
 
     @property
     def is_holding(self) -> bool:
@@ -208,6 +310,7 @@ class StepMoments:
         """Make the tasks and threads that are held a host's, so that they die with it."""
         for held in self._held:
             held.group = host
+        self.let_go()
 
     def has_work(self, within: float, besides: Collection[object] = ()) -> bool:
         """True if a task, a thread or a timer of the step is at work, or will be within a time."""
@@ -221,6 +324,13 @@ class StepMoments:
 
 def _is_sleep(timer: Any) -> bool:
     return getattr(timer._callback, "__module__", "") == "asyncio.futures"
+
+
+def _is_in_library(frame: Any) -> bool:
+    """True if a thread runs the code of an installed library, and no line of the program."""
+    while frame is not None and not is_foreign(frame.f_code.co_filename):
+        frame = frame.f_back
+    return frame is not None and not is_own(frame.f_code.co_filename)
 
 
 def _is_hosts_own(thread: ScheduledThread) -> bool:

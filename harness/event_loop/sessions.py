@@ -49,6 +49,7 @@ class SessionDriver:
     applying = 0
     """The number of calls of `apply` that have begun and not ended."""
     have_steps_overlapped = False
+    _has_projected = False
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
@@ -72,6 +73,11 @@ class SessionDriver:
     async def call(self, method: str, *args: Any) -> Any:
         """Call a method of the session. A plain `apply` of threaded code gets a thread."""
         call = partial(getattr(self.session, method), *args)
+        if method == "project" and (self.loop.servers.is_used or not self._has_projected):
+            self._has_projected = True
+            with self.loop.servers.observing():
+                found = call()
+                return await found if _is_awaitable(found) else found
         if method != "apply":
             found = call()
             return await found if _is_awaitable(found) else found

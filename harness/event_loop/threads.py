@@ -15,8 +15,9 @@ import math
 import sys
 import threading
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from traceback import walk_tb
@@ -83,8 +84,6 @@ class ThreadedService:
     """Stops a thread at its points, while the moments of a step are counted."""
     profile: Any = None
     """The profile function of all threads."""
-    is_peeking: bool = False
-    """True while the state is read in the middle of a step. Nothing may wait then."""
     holders: dict[Any, ScheduledThread | None] = field(default_factory=dict)
     """The thread that has last taken each lock."""
 
@@ -132,6 +131,7 @@ class ThreadScheduler:
         """The lines of all threads when that function was found to wait for ever."""
         self.service: ThreadedService | None = None
         self.is_main_waiting = False
+        self.is_peeking = False
         self._imports = len(_IMPORTS)
         self._is_main_traced = False
 
@@ -139,6 +139,16 @@ class ThreadScheduler:
     def is_importing(self) -> bool:
         """True in the middle of an import, whose lock is a real one."""
         return len(_IMPORTS) > self._imports
+
+    @contextmanager
+    def peeking(self) -> Iterator[None]:
+        """Read the state in the middle of a step. Nothing may wait then."""
+        outer = self.is_peeking
+        self.is_peeking = True
+        try:
+            yield
+        finally:
+            self.is_peeking = outer
 
     def point(self, *, is_moment: bool = True) -> None:
         """Let others run first, if the schedule says so. No import is ever interrupted.
@@ -148,7 +158,7 @@ class ThreadScheduler:
         scheduler = self.scheduler
         thread = local.thread
         service = self.service
-        if service is not None and service.is_peeking:
+        if self.is_peeking:
             return
         self.streak += 1
         if scheduler.ending is not None and (self.ended or thread is None):
@@ -459,7 +469,7 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
         scheduler.is_timed |= deadline < math.inf
         if scheduler.now >= deadline:
             return False
-        if threads.service is not None and threads.service.is_peeking:
+        if threads.is_peeking:
             raise BlockingIOError
         if thread is not None:
             if thread.errand is not None:

@@ -25,6 +25,7 @@ from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
+from ..event_loop.scheduler import here
 from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threaded_run
 
 _STEP_LIMIT = 10.0
@@ -318,6 +319,14 @@ class _TracedCall:
 
 def projection_now(session: Any) -> Any:
     """The state of a session, or None if it would have to wait for that."""
+    if here.scheduler is None or not here.scheduler.loop.servers.is_used:
+        return _without_waiting(session)
+    with suppress(BlockingIOError), here.scheduler.loop.servers.peeking():
+        return _without_waiting(session)
+    return None
+
+
+def _without_waiting(session: Any) -> Any:
     if not inspect.iscoroutine(shown := session.project()):
         return shown
     with closing(shown):

@@ -46,6 +46,8 @@ class Request:
     """True if it has made changes lasting, and visible to others."""
     rolls_back: bool = False
     """True if it has ended a transaction without a commit."""
+    is_contended: bool = False
+    """True if it may have given up, or left something out, because of another connection."""
     omissions: tuple[Omission, ...] = ()
     """All in it that is not controlled. The result names each with the program's line."""
 

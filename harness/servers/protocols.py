@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 
 from .contract import Address, RunClock, Server
 from .postgres.server import PostgresServer
@@ -19,3 +20,12 @@ DRIVERS: dict[str, WireProtocol] = {
 
 known_servers: dict[Address, WireProtocol] = {}
 """The servers that Quorate has set up. Any client may connect to them."""
+
+DATABASE_LIBRARIES = (*DRIVERS, "psycopg", "psycopg2", "psycopg_pool", "sqlalchemy", "django.db")
+"""The packages that stand between a program and its round trips."""
+
+
+@cache
+def is_database_library(module: str) -> bool:
+    """True for the name of a module in one of them."""
+    return any(f"{module}.".startswith(f"{package}.") for package in DATABASE_LIBRARIES)

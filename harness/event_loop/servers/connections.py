@@ -19,7 +19,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from ....support.omissions import Omission
-from ...outside import note_omission
+from ...outside import note_omission, note_relay
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
 from ...user_errors import place
@@ -32,6 +32,7 @@ from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
 __tracebackhide__ = True  # for pytest
 
 SERVERS = "servers"
+_NOBODY = object()
 
 
 class Client(Protocol):
@@ -54,6 +55,8 @@ class RoundTrip:
     line: int = 0
     is_repeat: bool = False
     """True if the driver has sent it again by itself, after its answer was lost."""
+    is_observers: bool = False
+    """True if it only serves to read the state for a comparison with the spec."""
 
     @property
     def place(self) -> str:
@@ -81,6 +84,15 @@ class LogEntry:
     blockers: tuple[ServerConnection, ...] = ()
 
 
+class Gatekeeper(Protocol):
+    """Can stop a request before it arrives, and the answer to a commit."""
+
+    def __call__(
+        self, connection: ServerConnection, trip: RoundTrip, *, blocks: bool
+    ) -> TaskGroup | None:
+        """Return a gate, which is closed while it is `held`; None lets it pass."""
+
+
 class ServerConnections:
     """See `Resource`."""
 
@@ -97,6 +109,11 @@ class ServerConnections:
         """Each is told of a request before it leaves, in the task or thread that makes it."""
         self.sweep: Callable[[], bool] = bool
         """Takes what native code has written or closed unnoticed. True if there was anything."""
+        self.gate: Gatekeeper | None = None
+        self.is_used = False
+        self.observer: object = _NOBODY
+        """The task or the thread that is reading the state."""
+        self._does_observer_wait = True
         self._servers: dict[Address, Server] = {}
         self._timer: asyncio.TimerHandle | None = None
         self._deadline = math.inf
@@ -112,7 +129,47 @@ class ServerConnections:
                 self._servers[address] = protocol(address, self.scheduler)
             connection = ServerConnection(self, self._servers[address], client)
         self.open.append(connection)
+        if not self.is_used:
+            self.is_used = True
+            note_relay()
         return connection
+
+    @contextmanager
+    def observing(self) -> Iterator[None]:
+        """Read the state. That gives no connection to a host, and takes none away."""
+        outer = self.observer
+        events = self.scheduler.digest
+        self.observer = running_actor()
+        try:
+            yield
+        finally:
+            self.observer = outer
+            self._does_observer_wait = events != self.scheduler.digest
+
+    @contextmanager
+    def peeking(self) -> Iterator[None]:
+        """Read the state in the middle of a step, and leave no mark on the run.
+
+        Raises BlockingIOError while the code is in a transaction: the observer might wait for its
+        locks, or share its connection. Nor can an observer that awaits be broken off safely.
+        """
+        in_use = (x for x in self.open if x.session.is_in_transaction and not x.is_observers)
+        if self._does_observer_wait or any(in_use):
+            raise BlockingIOError
+        logged = len(self.log)
+        try:
+            with self.loop.threads.peeking(), self.observing():
+                yield
+        finally:
+            self.log[logged:] = (
+                x for x in self.log[logged:] if not (x.trip and x.trip.is_observers)
+            )
+
+    def disown(self, host: TaskGroup) -> None:
+        """Let the connections that a host has used so far survive it, unless it uses them again."""
+        for connection in self.open:
+            if connection.host is host:
+                connection.host = None
 
     @contextmanager
     def really(self) -> Iterator[None]:
@@ -202,6 +259,8 @@ class ServerConnection:
         self.user: Any = None
         """The task or the thread that has used it last."""
         self.is_open = True
+        self.is_observers = False
+        """True if it was last used to read the state."""
         self._actor = ""
         self._blocks = True
         self._unanswered = 0
@@ -220,6 +279,31 @@ class ServerConnection:
 
         If that `blocks` until the answer, it may be overtaken or die here. Raises HostDied.
         """
+        self.is_observers = running_actor() is self._connections.observer
+        if not self.is_observers:
+            self._claim(blocks=blocks)
+        self._actor = threads.actor()
+        self._blocks = blocks
+        with self._connections.really():
+            requests = self.session.requests(data) if self.is_open else ()
+        self._unanswered += len(requests)
+        for request in requests:
+            trip = RoundTrip(request, self._actor, is_observers=self.is_observers)
+            if (frame := next(program_frames(sys._getframe(1)), None)) is not None:
+                trip.file = frame.f_code.co_filename
+                trip.line = frame.f_lineno
+            del frame
+            for observe in () if self.is_observers else self._connections.on_request:
+                observe(self, trip)
+            if blocks and self.is_observers:
+                self._arrive(trip)
+            elif blocks and request.is_point and self._scheduler.ending is None:
+                self._exchange(trip)
+            else:
+                self._transfer("request", trip, partial(self._arrive, trip))
+
+    def _claim(self, *, blocks: bool) -> None:
+        """Give it to the host whose code runs. Nothing that a dead host sends arrives."""
         host = self._hosts.owner(SERVERS)
         if host is not None and host.dead:
             self.break_off()
@@ -228,36 +312,34 @@ class ServerConnection:
                 raise HostDied
         self.host = host
         self.user = running_actor()
-        self._actor = threads.actor()
-        self._blocks = blocks
-        with self._connections.really():
-            requests = self.session.requests(data) if self.is_open else ()
-        self._unanswered += len(requests)
-        for request in requests:
-            trip = RoundTrip(request, self._actor)
-            if (frame := next(program_frames(sys._getframe(1)), None)) is not None:
-                trip.file = frame.f_code.co_filename
-                trip.line = frame.f_lineno
-            del frame
-            for observe in self._connections.on_request:
-                observe(self, trip)
-            if blocks and request.is_point and self._scheduler.ending is None:
-                self._exchange(trip)
-            else:
-                self._transfer("request", trip, partial(self._arrive, trip))
 
     def _exchange(self, trip: RoundTrip) -> None:
         """Make a round trip for code that blocks."""
         try:
-            self._give_way(trip)
-            self._announce(PointKind.WRITE, "before a request to", trip)
+            if not self._stops_at_gate(trip):
+                self._give_way(trip)
+                self._announce(PointKind.WRITE, "before a request to", trip)
+            self._arrive(trip)
+            if trip.request.commits and not self._stops_at_gate(trip):
+                self._announce(PointKind.COMMIT, "after a commit to", trip)
         except BaseException:  # The driver would wait for an answer while it is unwound.
             self.break_off()
             self._connections.settle()
             raise
-        self._arrive(trip)
-        if trip.request.commits:
-            self._announce(PointKind.COMMIT, "after a commit to", trip)
+
+    def _gate(self, trip: RoundTrip) -> TaskGroup | None:
+        keeper = self._connections.gate
+        if keeper is None or trip.is_observers or not trip.request.is_point:
+            return None
+        return keeper(self, trip, blocks=self._blocks)
+
+    def _stops_at_gate(self, trip: RoundTrip) -> bool:
+        """Wait until a gate opens, or the loop's thread needs this one. False if there is none."""
+        if (gate := self._gate(trip)) is None:
+            return False
+        others = threads.local.threads
+        threads.wait(self._scheduler, lambda: not gate.held or others.is_main_waiting, None)
+        return True
 
     def _give_way(self, trip: RoundTrip) -> None:
         thread = threads.local.thread
@@ -265,7 +347,7 @@ class ServerConnection:
         if thread is not None and not is_service:
             thread.pause(f"reaches {self.server.name} ({trip.place})")
         elif thread is not None or not is_service:
-            threads.local.threads.point()
+            threads.local.threads.point(is_moment=False)
 
     def _announce(self, kind: PointKind, when: str, trip: RoundTrip) -> None:
         if self.host is not None:
@@ -288,11 +370,13 @@ class ServerConnection:
         key = self._scheduler.numbered(f"{actor} {what} ")
         text = f"{actor}'s {self.server.name} {what} {f'({trip.place}) ' if trip else ''}arrives"
         group = threads.current_group() if what == "request" else None
+        if trip is not None and is_event and (what == "request" or trip.request.commits):
+            group = self._gate(trip) or group
         self._scheduler.issue(PendingEvent(key, actor, text, arrive, (self, what), group))
 
     def _arrive(self, trip: RoundTrip) -> None:
         self._connections.sweep()
-        if self.is_open and not (self.host is not None and self.host.dead):
+        if self.is_open and (trip.is_observers or self.host is None or not self.host.dead):
             self._arrived.append(trip)
             self.advance()
             self._connections.settle()
@@ -361,7 +445,7 @@ class ServerConnection:
 
     def drop(self) -> None:
         """Lose all that it holds. If idle it stays usable, since a global pool outlives a crash."""
-        if not self.is_idle:
+        if not (self.is_idle or self.is_observers):
             self.break_off()
             return
         self.host = None

@@ -8,6 +8,7 @@ from functools import lru_cache
 from operator import methodcaller
 from typing import NamedTuple
 
+from .....harness.event_loop.moments import REQUESTS
 from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CRASH
 from .....harness.history import History
@@ -22,6 +23,8 @@ from .....traces.partial_states import Named
 from .....traces.trace import Trace
 
 Lanes = tuple[tuple[Label, ...], ...]
+IN_TURN = "requests in turn"
+"""The resource of a moment before a request, from which on the steps take turns at the server."""
 
 
 class OverlappingStep(NamedTuple):
@@ -87,6 +90,12 @@ class OverlapCase:
     def steps(self) -> tuple[Label, ...]:
         """The steps of all lanes."""
         return tuple(label for lane in self.lanes for label in lane)
+
+    @property
+    def meeting(self) -> Moment:
+        """The moment of the first step at which the others begin."""
+        is_in_turn = self.moment.resource == IN_TURN
+        return Moment(REQUESTS, self.moment.number) if is_in_turn else self.moment
 
     @property
     def is_of_restart(self) -> bool:

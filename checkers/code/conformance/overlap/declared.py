@@ -31,6 +31,8 @@ from .probes import (
     StepProbe,
     UnsplitWaits,
     await_moment,
+    is_programs_call,
+    point_moment,
     profiling,
 )
 from .runner import LoneStep
@@ -127,9 +129,13 @@ class _Await(NamedTuple):
     moment: StepMoment
     actors: tuple[_Actor, ...]
     have_run: frozenset[str]
+    sender: str | None
+    """The host that makes the round trip, if the moment lies at one."""
 
     def can_crash(self, hosts: frozenset[str]) -> bool:
         """True if the hosts are at work, or have run and the step is in no other host."""
+        if self.sender is not None:
+            return self.sender in hosts
         if any(actor.host in hosts for actor in self.actors):
             return True
         others = (actor for actor in self.actors if actor.host != _NO_HOST)
@@ -156,10 +162,11 @@ class HostProber:
     def __init__(self, driver: SessionDriver, step: OverlappingStep) -> None:
         self._driver = driver
         self._hosts = driver.loop.hosts
+        self._servers = driver.loop.servers
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
         self._awaits: list[_Await] = []
-        self._points: list[tuple[Moment, str]] = []
+        self._points: list[tuple[StepMoment, str]] = []
         self._stretches: list[_Stretch] = []
         self._have_run: set[str] = set()
         self._has_unowned_work = False
@@ -190,14 +197,16 @@ class HostProber:
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
+        plain = [moment for moment in awaits if not moment.is_at_server]
+        trips = [moment for moment in awaits if moment.is_at_server]
         return StepProbe(
-            moments=(*awaits[:MOST_AWAITS], *others),
+            moments=(*plain[:MOST_AWAITS], *trips[:MOST_AWAITS], *others),
             caller=caller or await self._caller(hosts),
             ends=ends,
             hosts=hosts,
             is_theirs=is_theirs,
             has_unowned_work=self._has_unowned_work,
-            has_too_many_points=too_many or len(awaits) > MOST_AWAITS,
+            has_too_many_points=too_many or len(trips or plain) > MOST_AWAITS,
             has_unsplit_wait=unsplit.are_found,
         )
 
@@ -211,7 +220,7 @@ class HostProber:
         if case.lanes[1:]:
             return _thinned([seen.moment for seen in awaits if seen.is_alone(hosts)]), []
         points = sorted(moment for moment, host in self._points if host in hosts)
-        return _thinned([seen.moment for seen in awaits]), list(map(StepMoment, points))
+        return _thinned([seen.moment for seen in awaits]), points
 
     async def _caller(self, hosts: frozenset[str]) -> CallerVariables:
         before: set[str] = set()
@@ -243,27 +252,30 @@ class HostProber:
         is_step = task is not None and task is self._lone.task
         return _Actor(host.name if host else _NO_HOST, callers, is_step)
 
-    def _at_await(self, number: int) -> None:
+    def _at_await(self, at: Moment) -> None:
         last = self._awaits[-1].moment if self._awaits else None
         moments = self._lone.moments
         working = moments.working()
         actors = tuple(self._actor(running, running.group) for running in working)
-        moment = await_moment(self._lone, number, last)
-        self._awaits.append(_Await(moment, actors, frozenset(self._have_run)))
+        moment = await_moment(self._lone, at, last)
+        sender = moments.stop and self._actor(moments.stop.user, moments.stop.host).host
+        self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender))
         for actor, stack in zip(actors, moments.stacks(), strict=True):
             frames = (frame for frame, _ in program_lines(stack))
             if actor.host == _NO_HOST and not all(map(is_adapters_frame, frames)):
                 self._has_unowned_work = True
 
-    def _at_point(self, moment: Moment, host: TaskGroup, _: Point) -> None:
+    def _at_point(self, moment: Moment, host: TaskGroup, point: Point) -> None:
         if host.is_called:
-            self._points.append((moment, host.name))
+            self._points.append((point_moment(moment, point), host.name))
         elif not all(map(is_adapters_frame, program_frames(sys._getframe()))):
             self._has_unowned_work = True
 
     def _profile(self, frame: FrameType, event: str, _: object) -> None:
         """End a stretch whenever another actor, another host or the session's code begins."""
         if event not in ("call", "return"):
+            return
+        if self._servers.is_used and not is_programs_call(frame):
             return
         if is_foreign(frame.f_code.co_filename):
             self._is_session = self._is_sessions(frame if event == "call" else frame.f_back)

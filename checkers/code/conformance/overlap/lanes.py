@@ -12,6 +12,7 @@ from typing import Any
 
 from .....harness.adapter import NondeterministicStep, StepRefused
 from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
 from .....harness.history import Answer, Call, FreeRun, Observation, ProcessesEnd, Refusal
@@ -24,7 +25,7 @@ from .....traces.differences import state_differences
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
-from .cases import OverlapCase, OverlappingStep, orders
+from .cases import IN_TURN, OverlapCase, OverlappingStep, orders
 from .runner import (
     ClosestOrder,
     TrialSubjects,
@@ -36,6 +37,9 @@ from .runner import (
     until,
 )
 
+DELAY = 0.05
+"""The seconds of all delays in a run. More would let the code's leases run out unasked."""
+_TURNS = 100  # round trips that steps make in turn
 _RESTS = 40  # times that the state of free processes is read
 
 
@@ -94,12 +98,14 @@ class LaneRun:
         driver = self.driver
         starts: list[Callable[[], None]] = []
 
-        def start_others(moment: int) -> None:
-            while starts and moment >= case.moment.number:
+        def start_others(moment: Moment) -> None:
+            while starts and moment == case.meeting:
                 self.is_interrupted |= bool(driver.applying) or moments.has_work(LATE)
                 moments.preempt()
                 moments.end()
                 starts.pop(0)()
+                if moments.stop is not None:
+                    driver.spawn(self._overtake(moments, tasks[1:]), "the gate")
 
         async def lane(number: int, steps: list[OverlappingStep]) -> None:
             if starts:
@@ -121,7 +127,7 @@ class LaneRun:
             if starts:
                 await driver.settle()
             await until(driver, lambda _: not starts)
-            start_others(case.moment.number)
+            start_others(case.meeting)
         await driver.finished(tasks)
         self.is_interrupted |= driver.have_steps_overlapped
         driver.loop.scheduler.is_trivial = not self.is_interrupted
@@ -130,6 +136,18 @@ class LaneRun:
         await driver.settle()
         await self._conclude(is_done=all(task.done() for task in tasks))
         return tasks
+
+    async def _overtake(self, moments: StepMoments, others: list[asyncio.Task[Any]]) -> None:
+        """Keep the first step at its round trip until the others end or block, or take turns."""
+        loop = self.driver.loop
+        if self.case.moment.resource == IN_TURN:
+            await moments.alternate(_TURNS)
+            return
+        limit = loop.scheduler.now + DELAY
+        await loop.idle()
+        while not all(task.done() for task in others) and await self.driver.next_timer(limit):
+            pass
+        moments.let_go()
 
     async def _in_lane(self, step: OverlappingStep, *, may_be_dropped: bool, is_last: bool) -> None:
         driver = self.driver

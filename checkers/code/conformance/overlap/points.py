@@ -18,6 +18,7 @@ from .....harness.event_loop.frames import program_frames
 from .....harness.event_loop.hosts import running_actor
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.scheduler import HostDied, TaskGroup
+from .....harness.event_loop.servers.connections import SERVERS
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.event_loop.threads import current_group
 from .....harness.user_errors import is_adapters_frame
@@ -65,7 +66,7 @@ class CrashPoints:
         return self.struck_at is not None and not self._is_heard_out
 
     def _owner(self, resource: str) -> TaskGroup | None:
-        frames = list(program_frames(sys._getframe()))
+        frames = [] if resource == SERVERS else list(program_frames(sys._getframe()))
         named = (frame for frame in frames if frame.f_code.co_name == "project")
         if any(frame.f_locals.get("self") is self._driver.session for frame in named):
             return None  # It reads all hosts.
@@ -93,6 +94,7 @@ class CrashPoints:
     def begin(self, listener: Listener) -> None:
         """Tell of the points of the next step."""
         self.counts.clear()
+        self._loop.servers.disown(self.undeclared)
         self._listener = listener
         for resource in self._loop.hosts.resources:
             resource.watch(is_on=True)

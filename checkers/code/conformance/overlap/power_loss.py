@@ -84,7 +84,7 @@ class FileUse:
     """
 
     def __init__(
-        self, driver: SessionDriver, at_write: Callable[[Moment], None] = lambda _: None
+        self, driver: SessionDriver, at_write: Callable[[Moment, Point], None] = lambda *_: None
     ) -> None:
         self._loop = driver.loop
         self._points: CrashPoints | None = driver.points
@@ -99,9 +99,9 @@ class FileUse:
             self._points.begin(self._reach)
         return self
 
-    def _reach(self, moment: Moment, _: TaskGroup, __: Point) -> None:
+    def _reach(self, moment: Moment, _: TaskGroup, point: Point) -> None:
         if moment.resource != FILES or (self._points and self._points.keeps_power):
-            self._at_write(moment)
+            self._at_write(moment, point)
 
     def __exit__(self, *_: object) -> None:
         if (points := self._points) is None:

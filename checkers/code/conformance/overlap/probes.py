@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext, suppress
 from copy import copy, deepcopy
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple
 
 from .....harness.event_loop import threads
-from .....harness.event_loop.frames import innermost_line
-from .....harness.event_loop.resources import Moment
+from .....harness.event_loop.frames import innermost_line, is_database_frame, program_lines
+from .....harness.event_loop.moments import COMMITTED, REQUESTS
+from .....harness.event_loop.resources import Moment, Point, PointKind
+from .....harness.event_loop.servers.connections import SERVERS
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import CallerVariables
 from .....harness.lockstep.line_tracing import projection_now
+from .....harness.user_errors import is_own
 from .....traces.partial_states import Named
 from .power_loss import OwnedFiles
 from .runner import LoneStep
@@ -32,7 +36,8 @@ class StepMoment(NamedTuple):
     """A moment of a step, with the lines at which its tasks wait.
 
     It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
-    objects that an inferred node is waiting in. For `is_shown`, see `OverlapCase`.
+    objects that an inferred node is waiting in. For `is_shown`, see `OverlapCase`. A moment
+    `is_at_commit` if it lies right before or after a commit to a real server.
     """
 
     at: Moment
@@ -41,6 +46,12 @@ class StepMoment(NamedTuple):
     is_repeat: bool = False
     callees: frozenset[str] = frozenset()
     is_shown: bool = True
+    is_at_commit: bool = False
+
+    @property
+    def is_at_server(self) -> bool:
+        """True if it lies at a round trip."""
+        return self.at.resource in (REQUESTS, COMMITTED, SERVERS)
 
 
 @dataclass(frozen=True)
@@ -79,13 +90,30 @@ class StepProbe:
     has_unsplit_wait: bool = False
 
 
-def await_moment(lone: LoneStep, number: int, last: StepMoment | None) -> StepMoment:
+def await_moment(lone: LoneStep, at: Moment, last: StepMoment | None) -> StepMoment:
     """Describe the moment at which a step stands, given the `last` one that was kept."""
     stacks = lone.moments.stacks()
-    awaits = tuple(innermost_line(x[: at + 1]) for x in stacks for at in range(len(x)))
-    is_same = last is not None and (last.at.number + 1, last.awaits) == (number, awaits)
+    if lone.is_on_server:
+        stacks = [program_lines(stack) or stack[-1:] for stack in stacks]
+    awaits = tuple(innermost_line(x[: depth + 1]) for x in stacks for depth in range(len(x)))
+    if (stop := lone.moments.stop) is not None:
+        is_commit = stop.point.kind is PointKind.COMMIT
+        return StepMoment(at, (*awaits, stop.point.text), lone.is_answered, is_at_commit=is_commit)
+    is_same = last is not None and (last.at, last.awaits) == (Moment(number=at.number - 1), awaits)
     is_repeat = is_same and lone.has_timer_fired and not lone.moments.has_run
-    return StepMoment(Moment(number=number), awaits, lone.is_answered, is_repeat)
+    return StepMoment(at, awaits, lone.is_answered, is_repeat)
+
+
+def point_moment(at: Moment, point: Point) -> StepMoment:
+    """Describe the moment at which a resource announces a point."""
+    return StepMoment(at, is_at_commit=at.resource == SERVERS and point.kind is PointKind.COMMIT)
+
+
+def with_commits(moments: Sequence[StepMoment]) -> list[StepMoment]:
+    """Also mark the requests that have turned out to commit."""
+    trips = [moment for moment in moments if moment.is_at_server]
+    committing = {request.at for request, following in pairwise(trips) if following.is_at_commit}
+    return [x._replace(is_at_commit=True) if x.at in committing else x for x in moments]
 
 
 class StateChanges:
@@ -131,7 +159,8 @@ class UnsplitWaits:
         self._changes = StateChanges(driver)
         self._changed_after: int | None = None
         self.are_found = False
-        lone.moments.after_work = self._look
+        if not lone.is_on_server:  # There, each write has its moments, and looks are costly.
+            lone.moments.after_work = self._look
 
     def _look(self, moment: int) -> None:
         with unprofiled():
@@ -139,6 +168,17 @@ class UnsplitWaits:
         if changed:
             self.are_found |= self._changed_after == moment
             self._changed_after = moment
+
+
+def is_programs_call(frame: FrameType) -> bool:
+    """True for a frame of the program, or one that it has called, but not to reach a database.
+
+    Only there can the state of code on a real server be read safely, and at a bearable cost.
+    """
+    if is_own(frame.f_code.co_filename):
+        return True
+    caller = frame.f_back
+    return caller is not None and is_own(caller.f_code.co_filename) and not is_database_frame(frame)
 
 
 @contextmanager
@@ -175,12 +215,9 @@ def _set_profile(profile: Any) -> None:
 
 def projected(session: Any) -> Named:
     """The state in the middle of a turn of the loop; empty if the session has none to show."""
-    if service := threads.local.threads.service:
-        service.is_peeking = True
+    scheduled = threads.local.threads
     try:
-        return deepcopy(dict(projection_now(session)))
+        with scheduled.peeking() if scheduled.service else nullcontext():
+            return deepcopy(dict(projection_now(session)))
     except Exception:  # noqa: BLE001 - whatever the adapter raises
         return {}
-    finally:
-        if service:
-            service.is_peeking = False

@@ -14,17 +14,20 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cache
+from itertools import filterfalse
 from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
 from .....harness.event_loop import threads
-from .....harness.event_loop.resources import Moment
+from .....harness.event_loop.frames import is_database_frame
+from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import CallerVariables
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.user_errors import is_foreign
+from .....harness.servers.protocols import is_database_library
+from .....harness.user_errors import is_adapters_module, is_foreign, is_own
 from .....language.base.sources import module_file
 from .....language.ir.nodes import Kind
 from .....traces.differences import state_differences
@@ -42,6 +45,8 @@ from .probes import (
     StepProbe,
     UnsplitWaits,
     await_moment,
+    is_programs_call,
+    point_moment,
     profiling,
     projected,
     unprofiled,
@@ -76,6 +81,8 @@ class StepProber:
     _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
     _writes: list[WriteMoment] = field(default_factory=list)
+    _trips: list[tuple[StepMoment, list[object]]] = field(default_factory=list)
+    """The round trips of code that blocks the loop, each with the objects that make it."""
     _frames: list[FrameType] = field(default_factory=list)
     _latest: int = 0
     _keeps_last: bool = False
@@ -85,11 +92,11 @@ class StepProber:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
     @unprofiled()
-    def _note(self, number: int) -> None:
-        self._latest = number
+    def _note(self, at: Moment) -> None:
+        self._latest += 1
         moments = self._lone.moments
-        moment = await_moment(self._lone, number, self._moments[-1] if self._moments else None)
-        if self._makes_room(moment.awaits):
+        moment = await_moment(self._lone, at, self._moments[-1] if self._moments else None)
+        if self._makes_room(moment):
             self._moments.append(moment)
             stacks = moments.stacks()
             session = self.driver.session
@@ -107,11 +114,14 @@ class StepProber:
                 )
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
-    def _note_write(self, at: Moment) -> None:
+    def _note_write(self, at: Moment, point: Point) -> None:
         loop = self.driver.loop
         session = self.driver.session
         frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
         frames = [frame for frame in frames if is_foreign(frame.f_code.co_filename)]
+        if (moment := point_moment(at, point)).is_at_server:
+            self._trips.append((moment, _owners(frames, session)))
+            return
         self._frames += frames
         calls = [(Invocation.of(frame), x) for frame in frames for x in _owners([frame], session)]
         others = (Invocation.of(x) for x in frames if x.f_locals.get("self") is not session)
@@ -140,14 +150,15 @@ class StepProber:
         moments = (StepMoment(x.at, callees=_names(callees(x))) for x in found)
         return sorted(moments), unsplit
 
-    def _makes_room(self, awaits: tuple[str, ...]) -> bool:
+    def _makes_room(self, new: StepMoment) -> bool:
         """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
-        visits = [at for at, moment in enumerate(self._moments) if moment.awaits == awaits]
+        visits = [at for at, moment in enumerate(self._moments) if moment.awaits == new.awaits]
         if self._keeps_last and len(visits) == 2 * VISITS:
             at = visits[VISITS]
             del self._moments[at], self._waiting[at], self._servers[at], self._holdings[at : at + 1]
-        self._has_skipped |= len(self._moments) >= MOST_AWAITS
-        return len(self._moments) < MOST_AWAITS and (self._keeps_last or len(visits) < VISITS)
+        alike = sum(moment.is_at_server == new.is_at_server for moment in self._moments)
+        self._has_skipped |= alike >= MOST_AWAITS and new.is_at_server == self._lone.is_on_server
+        return alike < MOST_AWAITS and (self._keeps_last or len(visits) < VISITS)
 
     async def for_overlap(self) -> StepProbe:
         """The moments at which another step can begin: not while it would reach a dead node."""
@@ -177,6 +188,7 @@ class StepProber:
             within, files = step_use.of_node(step_use)
             commits, unsplit = self._before_writes(set(own.ran), own.made)
             moments = [*self._moments, *map(StepMoment, within), *commits]
+            moments += (moment for moment, owners in self._trips if owners)
             inferred = InferredNode(files=files, unsplit=unsplit)
             return StepProbe(tuple(moments), inferred=inferred, has_too_many_points=too_many)
         recovery_use = FileUse(driver)
@@ -196,7 +208,7 @@ class StepProber:
         parts = (writers | own.made) - self._writers()
         commits, unsplit = self._before_writes(mine, parts, classes)
         if not case.lanes[1:]:
-            moments += *map(StepMoment, within), *commits
+            moments += *map(StepMoment, within), *commits, *self._own_trips(node, classes)
         skips_points = has_called_peer or len(within) < step_use.operations
         before, after = await own.outside(mine)
         return StepProbe(
@@ -229,13 +241,21 @@ class StepProber:
             inner = {key for key in gone if before[key][0] > 0}
             holders = {key for key, held in parts.items() if held & inner}
         alive = before.keys() - gone - holders if gone else set()
+        if self._lone.is_on_server:  # The server survives. Code that merely leads there does not.
+            is_kept = any(not _is_fake(own.ran[key]) for key in alive & own.called)
+            alive = {key for key, (_, held) in before.items() if _is_fake(held)} - gone
+            if not (mine or holders or is_kept) and _is_named(case):
+                mine = set(own.ran)
+            mine = mine - alive or mine
         return _Node(mine or holders, alive, before, is_holder=bool(holders))
 
     def _without_node(
         self, case: OverlapCase, own: _CallWatcher, node: _Node, use: FileUse
     ) -> StepProbe:
         """The probe of a step that calls no object of the node. The session may do the work."""
-        has_points = any(x.awaits for x in self._moments) or self._writes or use.operations
+        has_points = (
+            any(x.awaits for x in self._moments) or self._writes or self._trips or use.operations
+        )
         is_sessions = not own.ran.keys() & node.known.keys()
         unsplit = self._before_writes(set(), own.made)[1]
         return StepProbe(
@@ -258,17 +278,30 @@ class StepProber:
             is_others = any(id(x) in node.alive or type(x) in classes for x in others)
             if self.driver.loop.threads.service:  # A call of a survivor is one operation.
                 is_others |= any(id(x) in node.alive for x in called)
+            if self._lone.is_on_server and moment.awaits:
+                is_others |= not any(stacks)  # The adapter uses the server itself.
             has_called_peer |= bool(callees & classes)
             if not callees & classes and not is_others:
                 moments.append(moment._replace(callees=_names(callees)))
         return moments, has_called_peer
+
+    def _own_trips(self, node: _Node, classes: set[type]) -> Iterator[StepMoment]:
+        """The round trips that the node makes without waiting, and not a peer or a survivor."""
+        for moment, owners in self._trips:
+            called = list(_below(owners, node.objects))
+            callees = set(map(type, called))
+            if owners and not callees & classes and node.alive.isdisjoint(map(id, called)):
+                yield moment._replace(callees=_names(callees))
 
 
 async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[Hashable]:
     """Take a step, and return the places at which it has waited."""
     found: set[Hashable] = set()
 
-    def note(_: int) -> None:
+    def note(_: Moment) -> None:
+        if lone.is_on_server:
+            found.add(lone.moments.stop and lone.moments.stop.point.text)
+            return
         found.update(tuple((f.f_code.co_name, at) for f, at in x) for x in lone.moments.stacks())
 
     await (lone := LoneStep(driver, step, note)).run()
@@ -276,16 +309,16 @@ async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[H
 
 
 async def is_gated(
-    restart: OverlappingStep, step: OverlappingStep, moment: int, driver: SessionDriver
+    restart: OverlappingStep, step: OverlappingStep, moment: Moment, driver: SessionDriver
 ) -> bool:
-    """True if a step is refused or delayed at a moment of a restart, or with 0 before it.
+    """True if a step is refused or delayed at a moment of a restart, or without one before it.
 
     That shows that somebody decides when the node serves. So does a restart that has returned.
     """
     reached = asyncio.Event()
 
-    def hold(number: int) -> None:
-        if number == moment:
+    def hold(at: Moment) -> None:
+        if at == moment:
             lone.moments.end()
             lone.moments.hold()
             reached.set()
@@ -354,8 +387,12 @@ class _CallWatcher:
     @contextmanager
     def watching(self, task: Callable[[], object]) -> Iterator[None]:
         """Watch all tasks. The state is read whenever `task` enters or leaves an object."""
+        servers = self._driver.loop.servers
+        held = _held_by(self._session) if servers.is_used else {}
 
         def profile(frame: FrameType, event: str, _: object) -> None:
+            if servers.is_used and not (event in ("call", "return") and is_programs_call(frame)):
+                return
             if event == "call" and frame.f_code.co_name == "__init__":
                 self.made.add(id(frame.f_locals.get("self")))
             if event in ("call", "return") and is_foreign(frame.f_code.co_filename):
@@ -367,6 +404,8 @@ class _CallWatcher:
                 running = asyncio.current_task() if thread is None else thread.task or thread
                 is_applying = bool(frames) and running is task()
                 within = tuple(dict.fromkeys(map(id, owners))) if is_applying else None
+                if servers.is_used and within:  # Each look costs round trips.
+                    within = tuple(key for key in within if key == within[0] or key in held)
                 is_session = any(
                     frame.f_locals.get("self") is self._session
                     and not (owners and frame.f_code.co_flags & inspect.CO_COROUTINE)
@@ -438,17 +477,37 @@ def _callers(frame: FrameType | None) -> list[FrameType]:
 
 
 def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
-    """The objects of methods, and the code of other coroutines. The session is left out."""
+    """The objects of methods, and the code of other coroutines. The session is left out.
+
+    Code on a real server needs no objects, so its plain functions count too. Its drivers do not.
+    """
     found = []
-    for frame in frames:
+    is_on_server = threads.local.threads.scheduler.loop.servers.is_used
+    for frame in filterfalse(is_database_frame, frames) if is_on_server else frames:
         code = frame.f_code
         first = frame.f_locals.get(code.co_varnames[0]) if code.co_argcount else None
         is_coroutine = code.co_flags & inspect.CO_COROUTINE
         if code.co_varnames[:1] == ("self",) or (is_coroutine and _is_programs(type(first))):
             found.append(first)
-        elif is_coroutine and not code.co_qualname.startswith(f"{type(session).__qualname__}."):
+        elif (
+            is_coroutine and not code.co_qualname.startswith(f"{type(session).__qualname__}.")
+        ) or (
+            is_on_server
+            and is_own(code.co_filename)
+            and not _is_adapters(frame.f_globals.get("__name__"))
+        ):
             found.append(code)
     return [names for names in found if names is not session]
+
+
+@cache
+def _is_adapters(module: str) -> bool:
+    return module in sys.modules and is_adapters_module(vars(sys.modules[module]))
+
+
+def _is_fake(owner: object) -> bool:
+    """True for an object of a class that the adapter defines."""
+    return _is_adapters(type(owner).__module__)
 
 
 def _is_programs(kind: type) -> bool:
@@ -456,8 +515,10 @@ def _is_programs(kind: type) -> bool:
 
 
 def _can_be_node(candidate: object) -> bool:
-    """True for an object with coroutines, or in a threaded service with any public method."""
-    return _has_methods(cast(Any, type(candidate)), plain=threads.local.threads.service is not None)
+    """True for an object with coroutines. With threads or a server, public methods do."""
+    scheduled = threads.local.threads
+    plain = scheduled.service is not None or scheduled.scheduler.loop.servers.is_used
+    return _has_methods(cast(Any, type(candidate)), plain=plain)
 
 
 @cache
@@ -486,7 +547,7 @@ def _held_by(
                 if isinstance(part, CONTAINERS):
                     parts += gc.get_referents(part)
                 elif _is_programs(type(part)) and not isinstance(part, type):
-                    level.append(part)
+                    level += [] if is_database_library(type(part).__module__) else [part]
         found |= {id(candidate): (depth, candidate) for candidate in level if is_wanted(candidate)}
     return found
 

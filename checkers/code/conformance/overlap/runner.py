@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import mmap
 import pickle
+import sys
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count, takewhile
@@ -23,6 +25,7 @@ from .....harness.adapter import (
 from .....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CRASH, Schedule
 from .....harness.event_loop.scheduler import (
     UNNAMED,
@@ -33,6 +36,7 @@ from .....harness.event_loop.scheduler import (
 )
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from .....harness.history import History, Observation
+from .....harness.servers.protocols import DATABASE_LIBRARIES
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.observable import observable
@@ -144,6 +148,10 @@ class CaseRunner(ABC):
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
+            if loop.servers.is_used or not sys.modules.keys().isdisjoint(DATABASE_LIBRARIES):
+                await (
+                    driver.shown()
+                )  # It shows if `project` waits, and drivers get to know servers.
             for step in self._paths.steps(case.states, case.labels):
                 await driver.step(*step)
                 if step.label.kind is Kind.CRASH:  # It has lost nothing.
@@ -182,9 +190,25 @@ class CaseRunner(ABC):
         return next(iter(found), None), ending
 
     def _each(
-        self, work: Callable[[T], R], items: Sequence[T], workers: int, deadline: Deadline
+        self,
+        work: Callable[[T], R],
+        items: Sequence[T],
+        workers: int,
+        deadline: Deadline,
+        is_last: Callable[[R], bool] = lambda _: False,
     ) -> list[R]:
-        """Work on items in other processes, while there is time, and at least on one in each."""
+        """Work on items in other processes, while there is time, and at least on one in each.
+
+        The results end with the first that `is_last`.
+        """
+        last = mmap.mmap(-1, len(items) + 1)  # a flag for each item
+
+        def results(first: int) -> Iterator[R]:
+            for at in range(first, len(items), workers):
+                if at > first and (deadline.is_over or last.find(b"\1", 0, at) >= 0):
+                    return
+                yield (result := work(items[at]))
+                last[at] = is_last(result)
 
         def share(first: int) -> list[R]:
             self._deadline = deadline
@@ -193,8 +217,7 @@ class CaseRunner(ABC):
                     wrap_all_locks()
                 gc.disable()  # `_ran` collects at fixed points
                 gc.freeze()
-                rest = takewhile(lambda _: not deadline.is_over, items[first + workers :: workers])
-                return [work(items[first]), *map(work, rest)]
+                return list(results(first))
 
         number_newer_classes()
         pool = ProcessPool(
@@ -202,7 +225,7 @@ class CaseRunner(ABC):
         )
         tasks = range(min(workers, len(items)))
         shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
-        places = (divmod(at, workers) for at in range(len(items)))
+        places = (divmod(at, workers) for at in range(last.find(b"\1") + 1 or len(items)))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
         return [shares[worker][at] for at, worker in done]
 
@@ -292,11 +315,12 @@ class LoneStep:
     """A step that runs by itself, and tells of its moments."""
 
     def __init__(
-        self, driver: SessionDriver, step: OverlappingStep, tell: Callable[[int], None]
+        self, driver: SessionDriver, step: OverlappingStep, tell: Callable[[Moment], None]
     ) -> None:
         self._driver = driver
         self._step = step
         self.moments = StepMoments(driver.loop, tell)
+        self.moments.stops_jobs = driver.points is None
         self.is_answered = False
         self.task: asyncio.Task[Any] | None = None
 
@@ -304,6 +328,11 @@ class LoneStep:
     def has_timer_fired(self) -> bool:
         """True if the last thing to happen was a timer, and no event."""
         return self._driver.loop.scheduler.last_was_timer
+
+    @property
+    def is_on_server(self) -> bool:
+        """True if the run uses a real server."""
+        return self._driver.loop.servers.is_used
 
     async def _apply(self) -> None:
         label, before, after = self._step

@@ -29,16 +29,13 @@ from ..graph import SpecGraph
 from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
 from .cases import OverlapCase, OverlappingStep, client, orders
-from .lanes import LaneRun
+from .lanes import DELAY, LaneRun
 from .probing import StepProber, awaits_of, is_gated
 from .runner import CaseRunner
 from .sampling import OverlapSampler
 from .states import RunStates, SampledStates, sampled, spread, steered_actions
 
 T = TypeVar("T")
-
-_DELAY = 0.05
-"""The seconds of all delays in a run. More would let the code's leases run out unasked."""
 
 
 @dataclass(frozen=True)
@@ -207,7 +204,7 @@ class OverlapTester(CaseRunner):
                 self.overlap,
                 schedules=runs,
                 time_limit=left,
-                max_delay=_DELAY,
+                max_delay=DELAY,
                 fixed_clocks=True,
                 preemptive=self._threaded,
                 **search.options,
@@ -352,7 +349,10 @@ class OverlapTester(CaseRunner):
     def _has_gate(self, case: OverlapCase) -> bool:
         """True if the code or the adapter keeps steps from a node that is down or starting."""
         (restart,), (step,) = self._paths.lanes(case)
-        probes = (partial(is_gated, restart, step, at) for at in {0, 1, case.moment.number})
+        probes = (
+            partial(is_gated, restart, step, at)
+            for at in (Moment(), Moment(number=1), case.meeting)
+        )
         return any(self._ran(case, probe)[0] for probe in probes)
 
     def _judged(self, case: OverlapCase) -> tuple[OverlapCase | _Skipped, bool]:

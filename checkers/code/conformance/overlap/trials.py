@@ -14,7 +14,7 @@ from typing import Protocol
 
 from .....harness.adapter import NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import innermost_line
-from .....harness.event_loop.resources import Moment, PointKind
+from .....harness.event_loop.resources import Moment, Point, PointKind
 from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
@@ -102,6 +102,7 @@ class FaultTrial(ABC):
         self._is_after = self._is_answered = self._has_lost = False
         self._order = *self.case.steps, *self.case.recovery
         self._text = ""
+        self._point: Point | None = None
         self.victim: Victim = DeclaredHosts(self.driver, self.probe.hosts)
         if self.probe.inferred is not None:
             self.victim = InferredHost(self.driver, self.probe.inferred.files)
@@ -109,7 +110,7 @@ class FaultTrial(ABC):
     @cached_property
     def _lone(self) -> LoneStep:
         """The step. All tasks that begin after it has been made are taken to be its own."""
-        return LoneStep(self.driver, self._step, lambda number: self._at(Moment(number=number)))
+        return LoneStep(self.driver, self._step, self._at)
 
     @staticmethod
     def kind_of(case: OverlapCase) -> type[FaultTrial]:
@@ -139,8 +140,8 @@ class FaultTrial(ABC):
     @property
     def point_kind(self) -> PointKind | None:
         """The kind of the point at which the fault has come; None if the step was over."""
-        if self._points is not None and self._points.struck_at is not None:
-            return self._points.struck_at.kind
+        if self._point is not None:
+            return self._point.kind
         return PointKind.AWAIT if self.case.moment else None
 
     def _strike(self) -> None:
@@ -192,6 +193,10 @@ class FaultTrial(ABC):
         if moment != self.case.moment:
             return
         self._lone.moments.end()
+        if (stop := self._lone.moments.stop) is not None:
+            self._point = stop.point
+        elif self._points is not None:
+            self._point = self._points.struck_at
         self._is_answered = self._lone.is_answered
         if self._is_answered or self._is_after:
             self._history.add(Answer(self._call))
@@ -204,8 +209,8 @@ class FaultTrial(ABC):
         places = list(dict.fromkeys(innermost_line(stack[: at + 1]) for at in range(len(stack))))
         calls = ", called from ".join(reversed(places[1:] or places))
         place = f" (at {calls})" if places else ""
-        if self._points is not None and self._points.struck_at:
-            place = f", {self._points.struck_at.text}"
+        if self._point is not None:
+            place = f", {self._point.text}"
         when = "after the answer to" if self._is_answered else "in the middle of"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 
