@@ -8,10 +8,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from ...checkers.code.lifting.engine import TraceLifter
+from ...harness import outside
 from ...harness.adapter import Adapter, Control
 from ...harness.flaws import STUCK, FlawTester
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
-from ...harness.replay import IMPLEMENTATION, ReplayResult, replay_alone
+from ...harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
 from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...reports.summaries import ReplaySummary
@@ -161,10 +162,12 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
     with running_user_code():
-        if adapter is not None and loaded.trace.meta.overlap is not None:
-            return _overlapped(loaded, adapter, flaws)
-        if adapter is not None and loaded.trace.meta.keys is not None:
-            return _with_keys(loaded, adapter, flaws)
+        about = loaded.trace.meta
+        if adapter is not None and (about.overlap is not None or about.keys is not None):
+            repeat = _with_keys if about.overlap is None else _overlapped
+            with outside.recording() as record:
+                result = repeat(loaded, adapter, flaws)
+            return omitting(result, record.doubts())
         instance = loaded.instance
         result = replay_alone(
             loaded.trace,
@@ -177,7 +180,6 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         )
         if adapter is None or result.on != IMPLEMENTATION:
             return result
-        about = loaded.trace.meta
         if not about.flaws:
             return result
         tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)

@@ -23,6 +23,11 @@ class RunClock(Protocol):
     now: float
     began: float
     wall: int
+    is_timed: bool
+    """True once the run depends on the time."""
+
+    def time(self, *, by_program: bool = True) -> float:
+        """Read `now`. That takes a microsecond, so that no two readings are equal."""
 
     @property
     def entropy(self) -> Random:

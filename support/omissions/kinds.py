@@ -495,21 +495,44 @@ class OmissionKind(Enum):
     UNREACHED_SERVER = (
         _DOUBT,
         "sockets are simulated, so the code could not reach a server outside the program: {}",
-        "start that server or a fake within the program, or use `Control.IN_PROCESS`",
+        (
+            "for PostgreSQL or Redis, take the address from `postgres_url` or `redis_url`; start"
+            " any other server or a fake within the program, or use `Control.IN_PROCESS`"
+        ),
     )
     """Sockets are simulated, so the code could not reach a server outside the program."""
     OUTSIDE_SERVER = (
         _DOUBT,
         "round trips to a server outside the program were no points for a crash or a switch: {}",
-        _FAKE,
+        (
+            "only the usual drivers of PostgreSQL and Redis are scheduled; put a fake in the"
+            " place of this client, or test it with `quorate stress`"
+        ),
     )
-    """The code talks to a real server, and no crash or switch was tried during these calls."""
+    """Native code talks to a server past the scheduler, so no crash or switch was tried there."""
     UNCONTROLLED_SERVER = (
         _DOUBT,
         "the verdict may depend on what Quorate does not control in a server: {}",
         "compute such a value in the program, and pass it to the server",
     )
     """Real time or chance in a server can turn the verdict, even a failure."""
+    KEPT_SCHEMA = (
+        _DOUBT,
+        "the verdict may depend on SQL in a database that Quorate may not change: {}",
+        "let Quorate create the database, with `postgres_url(schema=...)`",
+    )
+    """The schema of your own database uses real time or chance, and a statement depends on it."""
+    DATED_ROWS = (
+        _DOUBT,
+        "the verdict may depend on when the schema has run: {}",
+        "insert these rows at the start of each run, or give them fixed dates",
+    )
+    """The schema has inserted rows with the real time, and a statement depends on their age."""
+    KEPT_DATABASE = (
+        _LIMIT,
+        "rows and sequences that earlier runs have left in the database {}",
+        "let Quorate create and reset the database, with `postgres_url(schema=...)`",
+    )
     SERVER_VALUE = (
         _LIMIT,
         "values of a server that differ from run to run: {}",
@@ -680,5 +703,7 @@ class Omission:
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
-TURNING_FAILURES = frozenset({OmissionKind.UNCONTROLLED_SERVER})
+TURNING_FAILURES = frozenset(
+    {OmissionKind.KEPT_SCHEMA, OmissionKind.DATED_ROWS, OmissionKind.UNCONTROLLED_SERVER}
+)
 """The doubts that remain beside a failure, since they may be its cause."""

@@ -9,6 +9,7 @@ from ..contract import Address, RunClock
 from ..leases import Database, leased
 from . import pool
 from .backend import Backend, Login
+from .clock.control import SessionClocks
 from .session import PostgresSession
 
 
@@ -20,6 +21,7 @@ class PostgresServer:
     def __init__(self, address: Address, clock: RunClock) -> None:
         self.address = address
         self.clock = clock
+        self.clocks = SessionClocks(clock)
         self.sessions: dict[int, PostgresSession] = {}
         """By the process of their backend."""
         self.transactions = 0

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from ..contract import Request
 from . import messages, pool
 from .backend import Backend, Login, PasswordNeeded, ServerError
+from .clock.control import SessionClock
 from .messages import HEADER, message
 from .statements import Statement, StatementReader
 
@@ -34,6 +35,7 @@ class PostgresSession:
     """See `ServerSession`."""
 
     _backend: Backend
+    _clock: SessionClock
     _statement: Statement
     login: Login
 
@@ -46,6 +48,7 @@ class PostgresSession:
         self._is_copying = False
         self._skips_to_sync = False
         self._has_written = False
+        self._has_failed = False
         self._heard_until = math.inf
         self.blockers: list[PostgresSession] = []
         self.deadline = math.inf
@@ -79,7 +82,7 @@ class PostgresSession:
         else:
             self._expect(request.kinds)
             self.is_in_transaction = True
-            self._backend.send(request.payload)
+            self._output += self._clock.send(request, request.payload, has_failed=self._has_failed)
 
     def _open(self, payload: bytes) -> None:
         code = int.from_bytes(payload[4:8])
@@ -115,6 +118,7 @@ class PostgresSession:
         self.login = login
         self._backend = self._server.backend(login)
         self._server.sessions[self._backend.pid] = self
+        self._clock = self._server.clocks.session(login.database, self._backend)
         self._is_attached = True
 
     def _expect(self, kinds: bytes) -> None:
@@ -197,6 +201,10 @@ class PostgresSession:
                 self._has_written = False
                 self.is_in_transaction = False
                 self._server.transactions += 1
+        if response[0] in b"EZ":
+            self._has_failed = response.startswith(b"E") or response.endswith(b"E")
+        if not self._awaited:
+            self._clock.answered(statement, is_in_transaction=self.is_in_transaction)
 
     def cancel(self) -> None:
         """Cancel the statement that waits, if there is one."""

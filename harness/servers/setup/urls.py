@@ -16,6 +16,7 @@ from ..leases import Database
 from ..links import dial
 from ..postgres import pool
 from ..postgres.backend import Backend, Login
+from ..postgres.clock.schema import control_schema
 from .throwaway import postgres_server, redis_server
 
 _kept = ExitStack()
@@ -43,6 +44,7 @@ def postgres_url(
             schema(url)
         elif schema:
             backend.query(Path(schema).read_text())
+        control_schema(backend, name)
         reset = ";".join(row[0] for row in backend.query(_SAVE))
     with closing(Backend(admin)) as backend:
         backend.query(f"CREATE DATABASE {name}_t TEMPLATE {name}")

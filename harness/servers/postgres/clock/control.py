@@ -1,0 +1,164 @@
+"""Sends a session's requests with their stand-ins, and with the settings that those read."""
+
+from __future__ import annotations
+
+import math
+
+from .....support.omissions import Omission, OmissionKind
+from ....outside import note_omission
+from ...contract import RunClock
+from .. import messages, pool
+from ..backend import Backend, Login, ServerError
+from ..messages import HEADER, decoded, encoded
+from ..statements import Statement
+from .schema import Column, Reach, Schema, kept_schema, own_schemas
+from .stand_ins import TICKS, TIME, Rewriting, rewritten
+from .usage import SEEDED
+
+_TICKING = 0.001  # the seconds of a statement in which clock_timestamp() may count microseconds
+_STALE = 0.1  # seconds by which clock_timestamp() may lag without a doubt
+
+
+class SessionClocks:
+    """Makes the clocks of one run's sessions on a server."""
+
+    def __init__(self, clock: RunClock) -> None:
+        self._clock = clock
+        self._databases: dict[str, ControlledDatabase] = {}
+
+    def session(self, database: str, backend: Backend) -> SessionClock:
+        """The clock of a new session, in the database that the program has named."""
+        if database not in self._databases:
+            self._databases[database] = ControlledDatabase(database, backend.login)
+        return SessionClock(self._clock, self._databases[database], backend)
+
+
+class ControlledDatabase:
+    """One run's knowledge of a database. `name` is the one that the program uses."""
+
+    def __init__(self, name: str, login: Login) -> None:
+        self._login = login
+        self.schema = own_schemas.get(name) or Schema(is_ours=False)
+        self.defined: set[str] = set()
+        """The controlled functions in what this run has defined or prepared."""
+        self._ordered: set[Column] = set()
+        self._assigned: set[Column] = set()
+        if not self.schema.rules.is_ours:
+            note_omission(OmissionKind.KEPT_DATABASE.of(name))
+            self.read_schema()
+
+    def read_schema(self) -> None:
+        """Bring the schema up to date, if the program keeps it."""
+        if self.schema.rules.is_ours:
+            return
+        try:
+            with pool.borrowed(self._login) as backend:
+                self.schema = kept_schema(backend)
+        except ServerError as error:
+            note_omission(OmissionKind.KEPT_SCHEMA.of(f"SQL that could not be read ({error})"))
+
+    def mixed_orders(self, reach: Reach) -> list[Omission]:
+        """The doubts for columns by which the run sorts, and which hold both kinds of time."""
+        known = self._ordered & self._assigned
+        self._ordered |= reach.ordered
+        self._assigned |= reach.assigned
+        return [column.doubt for column in (self._ordered & self._assigned) - known]
+
+
+class SessionClock:
+    """The time and the seed of one session."""
+
+    def __init__(self, clock: RunClock, database: ControlledDatabase, backend: Backend) -> None:
+        self._clock = clock
+        self._database = database
+        self._backend = backend
+        self._began: float | None = None
+        self._stale_at = math.inf
+        self._is_synced = True
+        self._has_defined = False
+        self._has_own_seed = False
+
+    def send(self, statement: Statement, payload: bytes, *, has_failed: bool) -> list[bytes]:
+        """Send a request, and return the notifications that have come before its answer.
+
+        If the transaction `has_failed`, the server would refuse or skip our settings.
+        """
+        schema = self._database.schema
+        settings = []
+        if statement.sql and any(kind in statement.kinds for kind in b"QBE"):
+            settings = self._settings(statement, schema.reach(statement.sql))
+        if b"Q" in statement.kinds or b"P" in statement.kinds:
+            payload = _with_stand_ins(payload, schema.rules)
+        was_synced = self._is_synced
+        self._is_synced = statement.kinds[-1] in b"QSFcf"
+        if has_failed or not settings:
+            self._backend.send(payload)
+            return []
+        # SET takes no snapshot. Within a pipeline, a Sync of ours would commit.
+        ours = b"".join(map(messages.aside, settings))
+        self._backend.send(ours + (messages.SYNC if was_synced else messages.FLUSH) + payload)
+        return self._skip(len(messages.take_messages(bytearray(ours))) + was_synced)
+
+    def _skip(self, answers: int) -> list[bytes]:
+        notifications = []
+        while answers:
+            response = self._backend.receive()
+            if response.startswith(b"E"):
+                raise ConnectionResetError(str(ServerError(response)))
+            if response.startswith(b"A"):
+                notifications.append(response)
+            answers -= response[0] in b"123CZ"
+        return notifications
+
+    def _settings(self, statement: Statement, reach: Reach) -> list[str]:
+        """Note a statement that is executed, and return the SETs that it needs."""
+        database = self._database
+        clock = self._clock
+        statement.omissions += (*reach.omissions, *database.mixed_orders(reach))
+        self._has_own_seed |= "setseed" in reach.calls
+        if reach.defines:
+            self._has_defined = True
+            database.defined |= reach.calls
+        calls = reach.calls
+        if statement.is_point and reach.evaluates:
+            calls = calls | database.schema.calls | database.defined
+        if not (calls or statement.is_point or reach.verb in ("begin", "start")):
+            return []  # It comes and goes with a driver's caches, and must not move the clock.
+        date = clock.wall + (clock.time(by_program=False) - clock.began)
+        began = self._began or date
+        self._began = date if reach.ends_transaction else began  # Another may be chained.
+        if not calls:
+            return []
+        clock.is_timed |= bool(reach.calls - SEEDED)
+        settings = [f"SET {TIME} = '{began:.6f} {date:.6f}'"]
+        if "clock_timestamp" in calls:
+            clock.now += _TICKING
+            settings.append(f"SET {TICKS} = 0")
+        if "clock_timestamp" in reach.calls:
+            self._stale_at = clock.now + _STALE
+        if calls & SEEDED and not self._has_own_seed:
+            settings.append(f"SET seed = {clock.entropy.random()}")
+        return settings
+
+    def answered(self, statement: Statement, *, is_in_transaction: bool) -> None:
+        """Note that a request is complete."""
+        if self._clock.now > self._stale_at:
+            subject = "clock_timestamp(), which stands still while its statement waits"
+            statement.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(subject),)
+        self._stale_at = math.inf
+        if not is_in_transaction:
+            self._began = None
+            if self._has_defined:
+                self._has_defined = False
+                self._database.read_schema()
+
+
+def _with_stand_ins(payload: bytes, rules: Rewriting) -> bytes:
+    batch = messages.take_messages(bytearray(payload))
+    for index, sent in enumerate(batch):
+        if sent[0] in b"QP":
+            start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
+            end = sent.index(0, start)
+            sql = encoded(rewritten(decoded(sent[start:end]), rules))
+            batch[index] = messages.message(sent[:1], sent[HEADER:start] + sql + sent[end:])
+    return b"".join(batch)

@@ -1,0 +1,117 @@
+"""Finds what a piece of SQL does with time, chance and the server's counters."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from .stand_ins import REPLACED, UUID_FUNCTIONS, outside_definitions, reading_at
+from .tokens import Phrase, body, phrases
+
+SEEDED = frozenset({"random", "random_normal", "array_shuffle", "array_sample"}) | UUID_FUNCTIONS
+"""The functions that follow the session's seed."""
+_DECIDING = frozenset(
+    {"timeofday", "pg_xact_commit_timestamp", "pg_postmaster_start_time", "pg_stat_activity"}
+    | {"pg_snapshot_xmin", "txid_snapshot_xmin"}  # Any transaction on the server holds them back.
+)
+_VARYING = frozenset(
+    {"txid_current", "pg_current_xact_id", "txid_current_snapshot", "pg_current_snapshot", "xmin"}
+    | {"pg_backend_pid", "pg_current_wal_lsn", "gen_random_bytes", "gen_salt"}
+    | {"uuid_generate_v1", "uuid_generate_v1mc", "uuidv7"}
+)
+_DATES = frozenset({"'now'", "'today'", "'tomorrow'", "'yesterday'"})
+_TYPES = frozenset({"timestamp", "timestamptz", "date", "time", "timetz", "zone"})
+_COMPARING = frozenset({"<", ">", "<=", ">=", "-", "@>", "<@", "between", "overlaps", "age"})
+_QUOTING_CODE = frozenset({"execute", "function", "procedure"})
+_CLOCK_CALL = re.compile(r"\b(now|\w+_timestamp)\(\)|\b(current_(date|time)|localtime)(stamp)?\b")
+_ENDING = frozenset({"commit", "rollback", "abort"})
+NOTABLE = frozenset(
+    {*REPLACED, *SEEDED, *_DECIDING, *_VARYING, *_ENDING, "age", "tablesample", "setseed"}
+    | {date.strip("'") for date in _DATES}
+)
+"""SQL without any of these words has nothing to find but its use of columns."""
+
+
+@dataclass
+class Usage:
+    """The findings. Columns and tables are known by their bare names in lower case."""
+
+    names: set[str] = field(default_factory=set)
+    compared: set[str] = field(default_factory=set)
+    ordered: set[str] = field(default_factory=set)
+    assigned: set[str] = field(default_factory=set)
+    readings: set[tuple[str, str]] = field(default_factory=set)
+    """The calls that have stand-ins, each with the column of NEW that it fills, if any."""
+    deciding: set[str] = field(default_factory=set)
+    """Uncontrolled things that can turn a verdict."""
+    varying: set[str] = field(default_factory=set)
+    """Uncontrolled values that programs only use to tell things apart."""
+    ends_transaction: bool = False
+
+
+def usage_of(sql: str, *, with_definitions: bool = True) -> Usage:
+    """Read some statements, and the bodies of functions in them."""
+    usage = Usage()
+    _read(sql, usage, with_definitions=with_definitions)
+    if "tablesample" in usage.names and "repeatable" not in usage.names:
+        usage.deciding.add("TABLESAMPLE")
+    usage.deciding |= usage.names & _DECIDING
+    usage.varying |= usage.names & _VARYING
+    return usage
+
+
+def _read(sql: str, usage: Usage, *, with_definitions: bool) -> None:
+    parsed = phrases(sql)
+    if not with_definitions:
+        parsed = [*outside_definitions(parsed)]
+    words = {token.name for phrase in parsed for token in phrase.tokens}
+    usage.names |= words
+    for phrase in parsed:
+        _read_phrase(phrase, usage)
+        for index, token in enumerate(phrase.tokens):
+            if code := body(sql, phrase, index):
+                _read(code, usage, with_definitions=with_definitions)
+            elif token.text in _DATES and _is_date(phrase, index):
+                usage.deciding.add(f"the real time of {token.text}")
+            elif token.text == "age" and _has_one_argument(phrase, index):
+                usage.deciding.add("the real date of age()")
+            elif token.is_string and _CLOCK_CALL.search(token.text):
+                is_code = words & _QUOTING_CODE or phrase.text(index - 1) == "do"
+                if is_code or token.text == "'now()'":
+                    usage.deciding.add("the real time in quoted SQL")
+
+
+def _read_phrase(phrase: Phrase, usage: Usage) -> None:
+    names = [token.name for token in phrase.tokens]
+    calls = {found.name for index in range(len(names)) if (found := reading_at(phrase, index))}
+    is_statement = names[0] in (";", "begin", "then", "else")
+    fills_row = is_statement and names[1:3] == ["new", "."] and phrase.text(4) in ("=", ":=")
+    usage.readings |= {(call, names[3] if fills_row else "") for call in calls}
+    reads_clock = bool(calls - UUID_FUNCTIONS)
+    if reads_clock and usage.ends_transaction:
+        usage.deciding.add("the time after the end of a transaction within one request")
+    usage.ends_transaction |= is_statement and phrase.text(1) in _ENDING and "to" not in names
+    if phrase.clause == "order":
+        usage.ordered.update(names)
+    if phrase.clause in ("set", "insert"):
+        usage.assigned.update(names)
+    is_condition = names[0] in ("where", "on", "having", "and", "or", "when")
+    if _COMPARING.intersection(names) or (reads_clock and is_condition):
+        usage.compared.update(names)
+
+
+def _is_date(phrase: Phrase, index: int) -> bool:
+    """True if a string is likely to be read as a date. Only the server knows for certain."""
+    is_typed = phrase.text(index - 1) in _TYPES | _COMPARING
+    if phrase.text(index + 1) in ("::", "as"):
+        return is_typed or not _TYPES.isdisjoint(map(phrase.text, range(index + 2, index + 6)))
+    return is_typed or phrase.text(index) == "'now'"
+
+
+def _has_one_argument(phrase: Phrase, index: int) -> bool:
+    depth = 0
+    for token in phrase.tokens[index + 1 :]:
+        depth += {"(": 1, ")": -1}.get(token.text, 0)
+        if depth <= 0 or (depth == 1 and token.text == ","):
+            return depth == 0 and token.text == ")"
+    return False
