@@ -5,7 +5,6 @@ from __future__ import annotations
 import gc
 import inspect
 import sys
-import traceback
 from collections.abc import Iterable, Iterator
 from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
 from typing import Any
@@ -42,15 +41,30 @@ def await_stack(coroutine: Any) -> list[Line]:
 
 def thread_stack(frame: FrameType | None) -> list[Line]:
     """The lines of a thread, outermost first."""
-    return [] if frame is None else list(traceback.walk_stack(frame))[::-1]
+    return [(found, found.f_lineno) for found in calling_frames(frame)][::-1]
 
 
 def program_frames(frame: FrameType | None) -> Iterator[FrameType]:
     """The program's own frames in a thread, innermost first. Their lines are slow to compute."""
+    return (found for found in calling_frames(frame) if is_own(found.f_code.co_filename))
+
+
+def calling_frames(frame: FrameType | None) -> Iterator[FrameType]:
+    """A frame and its callers, also those beyond a greenlet, in which SQLAlchemy awaits."""
     while frame is not None:
-        if is_own(frame.f_code.co_filename):
-            yield frame
-        frame = frame.f_back
+        yield frame
+        frame = frame.f_back or _beyond_greenlet(frame)
+
+
+def _beyond_greenlet(first: FrameType) -> FrameType | None:
+    """The frame that has switched to the running greenlet, if that begins with this one."""
+    current = getattr(sys.modules.get("greenlet"), "getcurrent", None)
+    if current is None or (parent := current().parent) is None:
+        return None
+    own = sys._getframe(1)
+    while own.f_back is not None:
+        own = own.f_back
+    return parent.gr_frame if own is first else None
 
 
 def program_lines(lines: Iterable[Line]) -> list[Line]:

@@ -38,10 +38,11 @@ from ..servers.postgres import pool
 from ..user_errors import is_own
 from . import hosts, switching, threads
 from .databases import sqlite_functions
+from .drivers.patching import changing_drivers
 from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
-from .servers.libpq import psycopg_attributes
+from .servers.sockets import is_remote_server, unresolved
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
@@ -180,9 +181,7 @@ def _install() -> None:
         _put(_dictionary(owner), name, method)
     _undo.enter_context(sleeping_virtually())
     _undo.enter_context(reporting_commits())
-    if "psycopg" in sys.modules:
-        for owner, name, value in psycopg_attributes(sys.modules["psycopg"]):
-            _set(owner, name, value)
+    _undo.enter_context(changing_drivers(_force))
     _undo.callback(pool.close_idle)
     hash_by_number(_set)
     _undo.callback(_forget_methods)
@@ -233,6 +232,16 @@ def _set(owner: Any, name: str, value: Any) -> None:
         _undo.callback(delattr, owner, name)
     else:
         _undo.callback(setattr, owner, name, before)
+
+
+def _force(owner: Any, name: str, value: Any) -> None:
+    """`_set`, also in a class that is written in C."""
+    if isinstance(owner, type) and not owner.__flags__ & _HEAP_TYPE:
+        _undo.callback(_forget_methods, owner)
+        _put(_dictionary(owner), name, value)
+        _forget_methods(owner)
+    else:
+        _set(owner, name, value)
 
 
 def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
@@ -332,9 +341,9 @@ def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
                 yield slot.__get__(holder), partial(slot.__set__, holder)
 
 
-def _forget_methods() -> None:
+def _forget_methods(base: type = object) -> None:
     """Have the interpreter notice what was changed in the dictionaries of classes."""
-    ctypes.pythonapi.PyType_Modified(ctypes.py_object(object))
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(base))
 
 
 def _replace_locks() -> None:
@@ -490,6 +499,8 @@ def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options:
     """`getaddrinfo`, which never asks a name server."""
     given = dict(zip(("family", "type", "proto", "flags"), args, strict=False)) | options
     host = os.fsdecode(host) if host else None
+    if host is not None and is_remote_server((host, port)):
+        return unresolved(host, port)
     if host is not None and not is_local(host):
         scheduler.escape(f"it needs a real socket, for {host}")
     if host == "localhost":

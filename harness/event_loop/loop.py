@@ -10,6 +10,7 @@ import re
 import selectors
 import sys
 import traceback
+import warnings
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -24,6 +25,7 @@ from .. import outside
 from ..user_errors import is_own, place
 from . import threads
 from .databases import SqliteDatabases
+from .drivers.runs import DriverState
 from .faults import FaultTargets
 from .files import FileWatcher
 from .frames import IN_PYTHON, await_stack, function_name, innermost_line, program_lines
@@ -44,7 +46,7 @@ from .scheduler import (
 )
 from .servers.connections import ServerConnections
 from .servers.descriptors import RelayedDescriptors
-from .servers.sockets import RelayingNetwork
+from .servers.sockets import RelayingNetwork, is_remote_server, unresolved
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 
@@ -161,6 +163,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.databases = self.scheduler.databases = SqliteDatabases(self)
         self.servers = ServerConnections(self)
         self.descriptors = RelayedDescriptors(self)
+        self.drivers = DriverState()
         self.hosts.resources += self.databases, self.files, self.servers
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
@@ -401,6 +404,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             kind = "a future" if asyncio.isfuture(task) else "a callback"
             self.raised(task_name(task) if isinstance(task, asyncio.Task) else kind, error)
 
+    async def getaddrinfo(self, host: Any, port: Any, **options: Any) -> Any:
+        """Resolve a name. In a thread, nothing would show that a database's driver asks."""
+        if is_remote_server((host, port)):
+            return unresolved(host, port)
+        return await super().getaddrinfo(host, port, **options)
+
     def add_signal_handler(self, *_: Any) -> None:  # type: ignore[override]
         """Do nothing: no signal arrives in a run, and one that the program sends escapes."""
 
@@ -508,9 +517,11 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         with self.entered():
             for task in list[Any]((*self.tasks, *self.killed)):
                 task._log_destroy_pending = False
-                with suppress(BaseException):
+                # Its clean-up may make coroutines, which nothing awaits any more.
+                with warnings.catch_warnings(action="ignore"), suppress(BaseException):
                     task.get_coro().close()
         self.descriptors.end()
+        self.drivers.at_end.close()
         self.servers.end()
         self.network.remove_files()
         for address in self.network.unreached():

@@ -26,6 +26,8 @@ from .scheduler import unscheduled
 
 RELAY_PREFIX = "quorate-relay-"
 """Begins the name of a folder in which libpq finds the relay."""
+copied_sockets: set[int] = set()
+"""The inodes of older connections that were only asked for their settings, or are named already."""
 _EVENTS = 300_000  # calls and returns after which a watch ends
 _STANDARD_STREAMS = 3
 _UNKNOWN = "an unknown address"
@@ -96,6 +98,8 @@ def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
         numbers = []
     peers = {fd: _unscheduled_server(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
     servers = {fd: peer for fd, peer in peers.items() if peer not in ("", _UNKNOWN)}
+    with unscheduled():
+        inodes = {fd: os.fstat(fd).st_ino for fd in servers}
     with ExitStack() as stack:
         edges: Any = None
         if servers and hasattr(select, "epoll"):
@@ -106,7 +110,7 @@ def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
             edges.poll(0)
         yield
         for fd in servers if edges is None else dict(edges.poll(0)):
-            if servers[fd] not in record.servers:
+            if servers[fd] not in record.servers and inodes[fd] not in copied_sockets:
                 record.add(Contact.CONNECTED, f"an earlier connection to {servers[fd]}")
 
 

@@ -46,6 +46,11 @@ _OPERATIONS: dict[type, str] = {
     " set_exception set_running_or_notify_cancel",
 }
 _POOLS = Future, ThreadPoolExecutor
+_CACHING = {
+    "/sqlalchemy/": "sqlalchemy.dialects.postgresql",
+    "/django/": "django.db.backends.postgresql",
+    "/asgiref/local.py": "django.db.backends.postgresql",
+}
 _STORES = {
     f"{how}_{what}"
     for how in ("STORE", "DELETE")
@@ -136,12 +141,19 @@ def _with_points(real: Any, *, of_pool: bool) -> Any:
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
             return real(*args, **options)
+        if _guards_a_cache(file):
+            return real(*args, **options)
         threads.point(is_moment=False)
         result = real(*args, **options)
         threads.point()
         return result
 
     return operation
+
+
+def _guards_a_cache(file: str) -> bool:
+    """True within an ORM on PostgreSQL. It takes many locks only in the first run of a process."""
+    return any(part in file and module in sys.modules for part, module in _CACHING.items())
 
 
 def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], Any]:

@@ -1,26 +1,29 @@
 """Real descriptors that lead to the relay, for drivers on libpq, which opens its own sockets.
 
-libpq is told to dial a Unix socket of the run. No thread serves that: the connection is accepted
-and read when the driver begins to wait for it.
+libpq is told to dial a Unix socket. No thread serves that: the connection is accepted and read when
+the driver begins to wait for it. The file then goes, so that a killed worker leaves none behind.
 """
 
 from __future__ import annotations
 
 import _socket
 import os
+import re
 import select
-import shutil
 import socket
 import tempfile
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import Any
 
 from ...servers.contract import Address
 from ...servers.postgres.server import PostgresServer
 from ..real_sockets import RELAY_PREFIX, server_of
 from ..scheduler import unscheduled
+from ..threads import wait
 
 _CHUNK = 1 << 16
+_USABLE_FOLDER = rb"[^,]{1,55}"  # The path of a socket has 103 bytes, and commas separate hosts.
 
 
 class RelayedDescriptors:
@@ -30,24 +33,35 @@ class RelayedDescriptors:
         self.loop = loop
         self.open: dict[int, RelayedDescriptor] = {}
         """By the number that the driver has."""
-        self._folders: dict[Address, str] = {}
         self._listeners: dict[str, tuple[Any, Address]] = {}
         self._ends: dict[int, RelayedDescriptor] = {}
         self._poll: Any = None
 
-    def folder_for(self, address: Address, port: int) -> str:
-        """The `host` by which libpq reaches a server through the relay."""
-        if address not in self._folders:
-            with unscheduled():
-                self._poll = self._poll or select.poll()
-                folder = self._folders[address] = tempfile.mkdtemp(prefix=RELAY_PREFIX)
-            path = os.path.join(folder, f".s.PGSQL.{port}")
-            listener = _socket.socket(socket.AF_UNIX)
-            self._listeners[path] = listener, address
-            listener.bind(path)
-            listener.listen()
-            self.loop.servers.sweep = self._sweep
-        return self._folders[address]
+    def listen(self, address: Address, port: int, tag: int) -> str:
+        """The `host` by which libpq reaches a server through the relay, once. It has the tag."""
+        with unscheduled():
+            self._poll = self._poll or select.poll()
+            is_usable = re.fullmatch(_USABLE_FOLDER, os.fsencode(tempfile.gettempdir()))
+            parent = None if is_usable else "/tmp"
+            folder = tempfile.mkdtemp(prefix=f"{RELAY_PREFIX}{tag}-", dir=parent)
+        path = os.path.join(folder, f".s.PGSQL.{port}")
+        listener = _socket.socket(socket.AF_UNIX)
+        self._listeners[path] = listener, address
+        listener.bind(path)
+        listener.listen()
+        self.loop.servers.sweep = self._sweep
+        return folder
+
+    def _stop_listening(self, path: str) -> None:
+        self._listeners.pop(path)[0].close()
+        with unscheduled(), suppress(OSError):
+            os.unlink(path)
+            os.rmdir(os.path.dirname(path))
+
+    def cancel(self, fd: int) -> None:
+        """Cancel the statement of a connection."""
+        if (found := self.find(fd)) is not None and found.connection.is_open:
+            found.connection.cancel()
 
     def find(self, fd: int) -> RelayedDescriptor | None:
         """The relay's side of a descriptor, if it leads there."""
@@ -55,11 +69,12 @@ class RelayedDescriptors:
             if known.inode == _inode(fd):
                 return known
             del self.open[fd]
-        if not self._listeners or (path := server_of(fd)) not in self._listeners:
+        if fd < 0 or not self._listeners or (path := server_of(fd)) not in self._listeners:
             return None
         listener, address = self._listeners[path]
         end = _socket.socket(fileno=listener._accept()[0])
         end.setblocking(False)
+        self._stop_listening(path)
         found = self.open[fd] = self._ends[end.fileno()] = RelayedDescriptor(self, fd, end, address)
         self._poll.register(end, select.POLLIN)
         return found
@@ -71,8 +86,9 @@ class RelayedDescriptors:
             end.close()
 
     def _sweep(self) -> bool:
-        ready = [fd for fd, _ in self._poll.poll(0)]
-        for descriptor in [found for fd, found in self._ends.items() if fd in ready]:
+        numbers = [fd for fd, _ in self._poll.poll(0)]
+        ready = [found for fd, found in self._ends.items() if fd in numbers and found.is_swept]
+        for descriptor in ready:
             descriptor.flush(blocks=False)
         return bool(ready)
 
@@ -80,11 +96,8 @@ class RelayedDescriptors:
         """Close the sockets, and remove their folders."""
         for descriptor in [*self._ends.values()]:
             descriptor.hang_up()
-        for listener, _ in self._listeners.values():
-            listener.close()
-        for folder in self._folders.values():
-            with unscheduled():
-                shutil.rmtree(folder, ignore_errors=True)
+        for path in [*self._listeners]:
+            self._stop_listening(path)
 
 
 class RelayedDescriptor:
@@ -94,6 +107,9 @@ class RelayedDescriptor:
         self, owner: RelayedDescriptors, fd: int, end: _socket.socket, address: Address
     ) -> None:
         self._owner = owner
+        self.loop = owner.loop
+        self.is_swept = True
+        """False while a real thread writes to it, at times that no run repeats."""
         self._fd = fd
         self.inode = _inode(fd)
         self._end = end
@@ -119,6 +135,34 @@ class RelayedDescriptor:
         else:
             self._owner.discard(self._end)
             self.connection.close()
+
+    @contextmanager
+    def without_points(self) -> Iterator[None]:
+        """Answer our own statements at once."""
+        self.connection.has_points = False
+        try:
+            yield
+        finally:
+            self.connection.has_points = True
+
+    def await_bytes(self, is_done: Callable[[], bool]) -> bool:
+        """Wait in real time until a real thread has written. False if it is done instead."""
+        with unscheduled():
+            poll = select.poll()
+            if self._end.fileno() >= 0:
+                poll.register(self._end, select.POLLIN)
+            while not (poll.poll(1) or is_done()):
+                self._write()
+            self.is_swept = is_done()
+        return not self.is_swept
+
+    def relay_and_wait(self) -> None:
+        """Pass on what a real thread has written, and wait in virtual time for the answer."""
+        relayed = self.connection
+        self.flush(blocks=True)
+        wait(
+            self.loop.scheduler, lambda: not (relayed.is_open and relayed.session.is_waiting), None
+        )
 
     def readiness(self) -> int:
         """The flags that `poll` gives for the driver's end."""

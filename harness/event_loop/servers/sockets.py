@@ -9,7 +9,7 @@ from typing import Any
 from ...servers.contract import Address
 from ...servers.protocols import DRIVERS, WireProtocol, known_servers
 from ..scheduler import here, unscheduled
-from ..sockets import SimulatedNetwork, SocketEndpoint, is_real
+from ..sockets import SimulatedNetwork, SocketEndpoint, is_local, is_real
 from .connections import ServerConnection
 
 _served: set[Address] = set()
@@ -30,7 +30,7 @@ class _RelayingEndpoint(SocketEndpoint):
     _connection: ServerConnection | None = None
 
     def connect(self, address: Any) -> None:
-        target = self._address(address)
+        target = address[:2] if is_remote_server(address) else self._address(address)
         if (protocol := self._protocol_at(target)) is None:
             super().connect(address)
             return
@@ -45,6 +45,8 @@ class _RelayingEndpoint(SocketEndpoint):
             return known_servers[target]
         if (protocol := _calling_driver()) is None:
             return None
+        if is_remote_server(target):
+            return protocol
         with unscheduled():
             if target not in _served and not is_real(self.family, self.kind, target):
                 return None
@@ -82,6 +84,18 @@ class _RelayingEndpoint(SocketEndpoint):
         if self._connection is not None and self._fd >= 0:
             self._connection.close()
         super().close()
+
+
+def is_remote_server(address: Any) -> bool:
+    """True for a database that is not on loopback. Only the relay resolves its name."""
+    if not isinstance(address, tuple) or not isinstance(address[0], str) or is_local(address[0]):
+        return False
+    return address[:2] in known_servers or _calling_driver() is not None
+
+
+def unresolved(host: str, port: Any) -> list[Any]:
+    """An answer of `getaddrinfo` that leaves the name as it is."""
+    return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", (host, int(port)))]
 
 
 def _calling_driver() -> WireProtocol | None:

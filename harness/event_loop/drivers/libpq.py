@@ -1,0 +1,164 @@
+"""The part that psycopg 2 and 3 share: the way to the relay, and the origins of connections."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import re
+from collections.abc import Callable, Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass, field
+from typing import Any
+
+from ... import outside
+from ...servers.contract import Address, Request
+from ...servers.postgres import tls
+from ...servers.protocols import known_servers
+from ..real_sockets import RELAY_PREFIX, copied_sockets, server_of
+from ..scheduler import here
+from ..servers.descriptors import RelayedDescriptor
+from .runs import has_crashed, unobserved
+
+__tracebackhide__ = True  # for pytest
+
+Parameters = dict[str, Any]
+
+_IN_THE_CLEAR = {
+    "sslmode": "disable",
+    "gssencmode": "disable",
+    "channel_binding": "disable",
+    "sslnegotiation": "postgres",
+    "sslrootcert": "",
+    "require_auth": "",
+}
+_VARIABLES = "PGHOST", "PGHOSTADDR", "PGPORT", "PGUSER", "PGPASSWORD", "PGSERVICE", "PGSSLMODE"
+_RELAY = re.compile(rf"/{RELAY_PREFIX}(\d+)-")
+_SETTING = re.compile(
+    r"(SET(?! (LOCAL|TRANSACTION|CONSTRAINTS))|RESET|(UN)?LISTEN|SELECT set_config)\b",
+    re.IGNORECASE,
+)
+_SESSION = """
+SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name))
+    FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%'
+UNION ALL SELECT format('SET ROLE %I', current_user) WHERE current_user <> session_user
+UNION ALL SELECT format('LISTEN %I', pg_listening_channels())
+UNION ALL SELECT '' WHERE txid_current_if_assigned() IS NOT NULL
+    OR EXISTS (SELECT FROM pg_class WHERE relnamespace = pg_my_temp_schema())
+    OR EXISTS (SELECT FROM pg_prepared_statements WHERE from_sql)
+    OR EXISTS (SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory')
+"""
+"""Gives the statements that make a new session like this one. An empty one says that none do."""
+
+
+@dataclass(frozen=True)
+class _Destination:
+    """The server to which libpq's parameters, environment and files lead."""
+
+    address: Address
+    direct: Parameters = field(repr=False)
+    """The true values of the parameters that are changed for the relay."""
+
+
+_destinations: list[_Destination] = []
+_numbers: dict[object, int] = {}
+
+
+def routed(
+    given: Parameters, connect: Callable[..., Any], options: Callable[[Any], Parameters]
+) -> Parameters:
+    """Parameters that lead to the relay within a run, and to the server elsewhere.
+
+    The first time, the driver connects by itself, and tells the `options` that it has used.
+    """
+    if copied := _RELAY.search(str(given.get("host"))):  # They are those of another connection.
+        given = given | _destinations[int(copied[1])].direct
+    if (scheduler := here.scheduler) is None:
+        return given
+    key = str(given), *map(os.environ.get, _VARIABLES)
+    if key not in _numbers:
+        with unobserved(), closing(connect(**given)) as real:
+            _destinations.append(_destination(real.info, options(real)))
+        _numbers[key] = len(_destinations) - 1
+    found = _destinations[_numbers[key]]
+    folder = scheduler.loop.descriptors.listen(found.address, found.direct["port"], _numbers[key])
+    clear = {name: value for name, value in _IN_THE_CLEAR.items() if name in found.direct}
+    return {**given, **found.direct, **clear, "host": folder, "hostaddr": ""}
+
+
+def _destination(info: Any, options: Parameters) -> _Destination:
+    number = options.get("hostaddr", "")
+    if "," in number:
+        number = ""
+    host = "127.0.0.1" if info.host == "localhost" else info.host
+    address: Address = host, info.port
+    if number and address not in known_servers:
+        address = number, info.port
+    if info.host.startswith("/"):
+        address = f"{info.host}/.s.PGSQL.{info.port}"
+    tls.settings[address] = tls.TlsSettings.of(options | {"host": info.host})
+    direct = {name: options[name] for name in _IN_THE_CLEAR if name in options}
+    direct |= {"host": info.host, "hostaddr": number, "port": info.port}
+    return _Destination(address, direct | {"password": info.password or ""})
+
+
+@dataclass(eq=False)
+class Origin:
+    """All that it takes to open a connection again."""
+
+    parameters: Parameters = field(repr=False)
+    statements: Sequence[str] = ()
+    """They set up its session."""
+    descriptor: RelayedDescriptor | None = None
+    """Its way to the relay, while the run that has opened it lasts."""
+    _requests: Sequence[Request] = ()
+
+    def serves(self, loop: Any) -> bool:
+        """True if the connection is of this run, and no crash has broken it."""
+        if self.descriptor is None or self.descriptor.loop is not loop:
+            return False
+        relayed = self.descriptor.connection
+        return relayed.is_open or not any(
+            has_crashed(loop, x) for x in (relayed.host, relayed.user)
+        )
+
+    def leave_run(self) -> None:
+        """Let go of the run, and keep the requests that may have set up the session."""
+        if (descriptor := self.descriptor) is not None:
+            own = (x for x in descriptor.loop.servers.log if x.connection is descriptor.connection)
+            self._requests = [entry.trip.request for entry in own if entry.trip is not None]
+            self.descriptor = None
+
+    @property
+    def can_be_copied(self) -> bool:
+        """False if the session has uncommitted changes, or objects of its own."""
+        return all(self.statements)
+
+    def setup(self) -> str:
+        """The SQL that gives a new session the settings of this one."""
+        self.leave_run()
+        texts = (request.text for request in self._requests if not request.has_failed)
+        parts = (part.strip() for text in texts for part in text.split(";"))
+        return "; ".join([*self.statements, *filter(_SETTING.match, parts)])
+
+
+def older_origin(
+    parameters: Parameters, fd: int, query: Callable[[str], list[str]], *, is_encrypted: bool
+) -> Origin:
+    """Ask a real connection about its session. Other processes may have inherited it too."""
+    origin = Origin(parameters)
+    if not is_encrypted:  # Else the state of its cipher would change for this process alone.
+        with unobserved():
+            _lock(fd, fcntl.LOCK_EX)
+            try:
+                origin.statements = query(_SESSION)
+            finally:
+                _lock(fd, fcntl.LOCK_UN)
+    if is_encrypted or not origin.can_be_copied:
+        outside.note(outside.Contact.CONNECTED, f"an earlier connection to {server_of(fd)}")
+    copied_sockets.add(os.fstat(fd).st_ino)
+    return origin
+
+
+def _lock(fd: int, operation: int) -> None:
+    with suppress(OSError):  # Only Linux locks a socket.
+        fcntl.lockf(fd, operation)

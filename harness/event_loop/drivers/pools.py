@@ -1,0 +1,158 @@
+"""Gives each run a new copy of a pool that outlives it, and another one after a crash.
+
+The pool itself is left untouched. So no run finds the leaked slots, broken connections or stopped
+workers of another, and a fork never uses the sockets that it has inherited.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import inspect
+import threading
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from ..hosts import running_actor
+from ..scheduler import unscheduled
+from ..threads import current_group
+from .runs import Changes, has_crashed, in_runs
+
+__tracebackhide__ = True  # for pytest
+
+_IS_COPY = "_quorate_is_copy"
+Copier = Callable[[Any, Any], Any]
+"""Takes the loop and a pool, and makes an empty pool with the same settings."""
+
+
+@dataclass
+class PoolCopies:
+    """The pools that have stood for one pool in a run."""
+
+    pools: list[Any] = field(default_factory=list)
+    _users: set[Any] = field(default_factory=set)
+
+    def current(self, loop: Any, original: Any, make: Copier) -> Any:
+        """The last one, or a new one if a crash has struck one of its users."""
+        if not self.pools or any(has_crashed(loop, user) for user in self._users):
+            self._users.clear()
+            self.pools.append(make(loop, self.pools[-1] if self.pools else original))
+        self._users |= {current_group(), running_actor()}
+        return self.pools[-1]
+
+
+def as_copy(pool: Any) -> Any:
+    """Mark a pool as one that stands for itself."""
+    vars(pool)[_IS_COPY] = True
+    return pool
+
+
+def is_copy(pool: Any) -> bool:
+    """True for a pool that stands for itself."""
+    return _IS_COPY in vars(pool)
+
+
+def _copied(
+    kind: type,
+    methods: str,
+    make: Copier,
+    *,
+    taking_back: str,
+    has_lent: Callable[[Any, Any], bool],
+) -> Changes:
+    """Have a class pass on calls to the current copy. A connection returns to its own pool."""
+
+    def made(loop: Any, real: Any, pool: Any, /, *args: Any, **options: Any) -> None:
+        loop.drivers.of(pool, PoolCopies).current(loop, pool, lambda *_: pool)
+        real(pool, *args, **options)
+
+    def forward(loop: Any, real: Any, pool: Any, /, *args: Any, **options: Any) -> Any:
+        if not is_copy(pool):
+            pool = loop.drivers.of(pool, PoolCopies).current(loop, pool, make)
+        return real(pool, *args, **options)
+
+    def take_back(loop: Any, real: Any, pool: Any, /, *args: Any, **options: Any) -> Any:
+        connection = next(iter((*args, *options.values())), None)
+        copies = loop.drivers.of(pool, PoolCopies).pools
+        return real(next((x for x in copies if has_lent(x, connection)), pool), *args, **options)
+
+    yield in_runs(kind, "__init__", made)
+    yield in_runs(kind, taking_back, take_back)
+    for name in methods.split():
+        if isinstance(member := getattr(kind, name, None), property):
+            yield kind, name, property(in_runs(member, "fget", forward)[2])
+        elif member is not None:
+            yield in_runs(kind, name, forward)
+
+
+def psycopg_changes(module: Any) -> Changes:
+    """See `Change`."""
+    for name in ("", "Async", "Null", "AsyncNull"):
+        kind = getattr(module, f"{name}ConnectionPool")
+        yield from _copied(
+            kind,
+            "open wait getconn close closed check drain resize get_stats pop_stats",
+            partial(_psycopg_copy, kind),
+            taking_back="putconn",
+            has_lent=lambda pool, connection: getattr(connection, "_pool", None) is pool,
+        )
+
+
+def _psycopg_copy(kind: Any, loop: Any, pool: Any) -> Any:
+    names = inspect.signature(kind.__init__).parameters
+    given = {name.lstrip("_"): value for name, value in vars(pool).items()}
+    fresh = as_copy(copy.copy(pool))
+    kind.__init__(fresh, **{name: given[name] for name in names if name in given}, open=False)
+    loop.drivers.at_end.callback(setattr, fresh, "_closed", True)
+    if not pool._closed:
+        fresh._open()
+    return fresh
+
+
+def psycopg2_changes(module: Any) -> Changes:
+    """See `Change`."""
+    for kind in (module.SimpleConnectionPool, module.ThreadedConnectionPool):
+        yield from _copied(
+            kind,
+            "getconn closeall",
+            partial(_psycopg2_copy, kind),
+            taking_back="putconn",
+            has_lent=lambda pool, connection: id(connection) in pool._rused,
+        )
+
+
+def _psycopg2_copy(kind: Any, _: Any, pool: Any) -> Any:
+    fresh = as_copy(copy.copy(pool))
+    kind.__init__(fresh, pool.minconn, pool.maxconn, *pool._args, **pool._kwargs)
+    return fresh
+
+
+def redis_changes(module: Any) -> Changes:
+    """See `Change`."""
+    for kind in (module.ConnectionPool, module.BlockingConnectionPool):
+        yield from _copied(
+            kind,
+            "get_connection disconnect",
+            _redis_copy,
+            taking_back="release",
+            has_lent=_has_redis_lent,
+        )
+
+
+def _redis_copy(_: Any, pool: Any) -> Any:
+    fresh = as_copy(copy.copy(pool))
+    for name, value in vars(pool).items():
+        if isinstance(value, asyncio.Lock | asyncio.Condition):
+            setattr(fresh, name, type(value)())
+        elif name.endswith("_lock"):
+            setattr(fresh, name, threading.RLock())
+    with unscheduled():  # In a fork it takes other locks, and draws a name.
+        fresh.reset()
+    return fresh
+
+
+def _has_redis_lent(pool: Any, connection: Any) -> bool:
+    names = "_in_use_connections", "_connections"
+    return any(connection in vars(pool).get(name, ()) for name in names)
