@@ -49,6 +49,16 @@ def program_frames(frame: FrameType | None) -> Iterator[FrameType]:
     return (found for found in calling_frames(frame) if is_own(found.f_code.co_filename))
 
 
+def responsible_line(actor: object) -> tuple[str, int]:
+    """The program's file and line that run; in a library's task, those that have started it."""
+    for frame in calling_frames(sys._getframe(1)):
+        if is_own(frame.f_code.co_filename):
+            return frame.f_code.co_filename, frame.f_lineno
+        if frame.f_code.co_name == "_run_once":
+            break
+    return getattr(actor, "started_at", ("", 0))
+
+
 def calling_frames(frame: FrameType | None) -> Iterator[FrameType]:
     """A frame and its callers, also those beyond a greenlet, in which SQLAlchemy awaits."""
     while frame is not None:

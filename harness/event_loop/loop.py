@@ -28,7 +28,14 @@ from .databases import SqliteDatabases
 from .drivers.runs import DriverState
 from .faults import FaultTargets
 from .files import FileWatcher
-from .frames import IN_PYTHON, await_stack, function_name, innermost_line, program_lines
+from .frames import (
+    IN_PYTHON,
+    await_stack,
+    function_name,
+    innermost_line,
+    program_lines,
+    responsible_line,
+)
 from .hosts import Hosts
 from .schedule import STALL
 from .scheduler import (
@@ -361,6 +368,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         parent = asyncio.current_task(self)
         is_main = number == 1 or not self.is_running()
         known = {"number": number, "label": label, "has_parent": bool(parent), "is_main": is_main}
+        if self.servers.open:  # SQLAlchemy commits in a task of its own.
+            known["started_at"] = responsible_line(parent)
         coro = self.faults.hosted(coro, label, self)
         if factory is None or factory is _EAGER:
             task = DeterministicTask.__new__(DeterministicTask)
