@@ -15,7 +15,7 @@ from ...user_errors import is_foreign
 from .. import threads
 from ..hosts import running_actor
 from ..scheduler import here
-from .runs import Changes, declared_host, in_runs
+from .runs import Changes, has_crashed, in_runs, running_process
 
 __tracebackhide__ = True  # for pytest
 
@@ -101,9 +101,7 @@ class _RunConnections:
         """The object whose attribute is the running code's connection."""
         if alias not in self._aliases:
             return self._outer
-        actor = running_actor()
-        is_errand = getattr(actor, "errand", None) is not None
-        key = None if is_errand else actor, declared_host()
+        key = running_actor(), running_process(self._loop)
         if key not in self._holders:
             self._refuse_outer_transaction(alias)
             self._holders[key] = self._take_over(*key) or SimpleNamespace()
@@ -116,23 +114,23 @@ class _RunConnections:
                 " use `django_db(transaction=True)` or `TransactionTestCase`"
             )
 
-    def _take_over(self, actor: Any, host: Any) -> SimpleNamespace | None:
+    def _take_over(self, actor: Any, process: object) -> SimpleNamespace | None:
         """Close the connections of ended threads. A step gets those of an earlier one instead."""
-        for earlier, earlier_host in [*self._holders]:
-            if (
-                not self._has_ended(earlier)
-                or (holder := self._holders.pop((earlier, earlier_host), None)) is None
-            ):
+        for key in [*self._holders]:
+            earlier, its_process = key
+            if key not in self._holders or not self._has_ended(earlier):
                 continue
-            wrappers = vars(holder).values()
+            wrappers = vars(self._holders[key]).values()
             for wrapper in wrappers:
                 wrapper._thread_ident = threading.get_ident()
-            is_successor = _is_step(actor) and _is_step(earlier) and host is earlier_host
-            if is_successor and all(map(self._is_usable, wrappers)):
-                return holder
-            for wrapper in wrappers:
-                with suppress(Exception):
-                    wrapper._close()
+            is_kept = _is_step(earlier) and not has_crashed(self._loop, its_process)
+            if not (is_kept and all(map(self._is_usable, wrappers))):
+                del self._holders[key]
+                for wrapper in wrappers:
+                    with suppress(Exception):
+                        wrapper._close()
+            elif _is_step(actor) and process is its_process:
+                return self._holders.pop(key)
         return None
 
     def _has_ended(self, actor: Any) -> bool:

@@ -8,6 +8,7 @@ from contextlib import ExitStack, contextmanager
 from functools import wraps
 from typing import Any, TypeVar
 
+from ..hosts import running_actor
 from ..scheduler import TaskGroup, here, unscheduled
 from ..threads import current_group
 
@@ -60,8 +61,10 @@ def unobserved() -> Iterator[None]:
         getattr(profile, "enable", lambda: sys.setprofile(profile))()  # as cProfile needs it
 
 
-def declared_host() -> TaskGroup | None:
-    """The life of the adapter's host whose code runs."""
+def running_process(loop: Any) -> object:
+    """The life of the adapter's host whose code runs. The reader of the state is one of its own."""
+    if running_actor() is loop.servers.observer:
+        return loop.servers
     group = current_group()
     return group if group is not None and group.is_called else None
 

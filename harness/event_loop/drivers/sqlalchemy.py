@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Any
 
 from .pools import PoolCopies, as_copy, is_copy
-from .runs import Changes, declared_host, in_runs, unobserved
+from .runs import Changes, in_runs, running_process, unobserved
 
 __tracebackhide__ = True  # for pytest
 
@@ -29,7 +29,7 @@ def changes(_: Any) -> Changes:
 def _forward(loop: Any, real: Any, pool: Any) -> Any:
     if getattr(pool._dialect, "name", "") != "postgresql" or is_copy(pool):
         return real(pool)
-    return real(loop.drivers.of(pool, PoolCopies, declared_host()).current(loop, pool, _copy))
+    return real(loop.drivers.of(pool, PoolCopies, running_process(loop)).current(loop, pool, _copy))
 
 
 def _copy(loop: Any, pool: Any) -> Any:

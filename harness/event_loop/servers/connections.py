@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -24,7 +23,7 @@ from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
 from ...user_errors import place
 from .. import threads
-from ..frames import program_frames
+from ..frames import responsible_line
 from ..hosts import running_actor
 from ..resources import Point, PointKind
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
@@ -259,6 +258,7 @@ class ServerConnection:
         self.user: Any = None
         """The task or the thread that has used it last."""
         self.is_open = True
+        self.has_points = True
         self.is_observers = False
         """True if it was last used to read the state."""
         self._actor = ""
@@ -288,11 +288,9 @@ class ServerConnection:
             requests = self.session.requests(data) if self.is_open else ()
         self._unanswered += len(requests)
         for request in requests:
+            request.is_point &= self.has_points
             trip = RoundTrip(request, self._actor, is_observers=self.is_observers)
-            if (frame := next(program_frames(sys._getframe(1)), None)) is not None:
-                trip.file = frame.f_code.co_filename
-                trip.line = frame.f_lineno
-            del frame
+            trip.file, trip.line = responsible_line(running_actor())
             for observe in () if self.is_observers else self._connections.on_request:
                 observe(self, trip)
             if blocks and self.is_observers:
@@ -442,6 +440,17 @@ class ServerConnection:
 
         if not any(host.dead for host in (self.host, getattr(self.user, "group", None)) if host):
             self._transfer("request", None, arrive)
+
+    def cancel(self) -> None:
+        """Cancel the statement that was sent last, if it waits. The session must know how."""
+
+        def arrive() -> None:
+            if self.is_open:
+                with self._connections.really(), suppress(OSError):
+                    self.session.cancel()  # type: ignore[attr-defined]
+                self._connections.settle()
+
+        self._transfer("request", None, arrive)
 
     def drop(self) -> None:
         """Lose all that it holds. If idle it stays usable, since a global pool outlives a crash."""
