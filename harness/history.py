@@ -56,6 +56,13 @@ class Refusal:
 
 
 @dataclass(frozen=True)
+class Contention:
+    """A call has found something taken by another, has not waited, and has stored nothing."""
+
+    call: int
+
+
+@dataclass(frozen=True)
 class Fault:
     """A crash or a cancellation stops the work of some calls, which may have answered already."""
 
@@ -94,7 +101,7 @@ class FreeRun:
     end: ProcessesEnd
 
 
-Event = Call | Answer | Refusal | Fault | Reboot | Observation | FreeRun
+Event = Call | Answer | Refusal | Contention | Fault | Reboot | Observation | FreeRun
 
 
 @dataclass

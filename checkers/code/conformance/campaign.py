@@ -42,6 +42,10 @@ _SHARES = {
     CampaignStage.OVERLAPS: 2,
 }
 """The weights by which the time that is left is divided among the stages that are left."""
+_SHARES_ON_SERVER = _SHARES | {CampaignStage.OVERLAPS: 3}
+"""The same for code on a real server, whose transactions leave few ways to crash."""
+_FEWER_ON_SERVER = {CampaignStage.CRASHES: 6, CampaignStage.OVERLAPS: 2}
+"""The divisors of the default counts there."""
 _IN_LARGER = 4
 """One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
 SECONDS = 120.0
@@ -95,8 +99,9 @@ def run_campaign(
 ) -> CampaignResult:
     """Run the stages in instances that are given smallest first, until one finds a divergence.
 
-    The verdict needs every transition of the named instance, or else of the smallest. All other
-    work that does not fit into the time limit is a doubt. Larger instances need a `family`.
+    The verdict needs every transition of the named instance, or else of the smallest, unless the
+    code uses a real server. All other work that does not fit into the time limit is a doubt.
+    Larger instances need a `family`.
 
     If a failure with several workers does not repeat, one worker runs the campaign again.
     """
@@ -171,6 +176,7 @@ class _Campaign:
     faults: int = 0  # of the stage `crashes` alone
     cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
+    is_on_server: bool = False
     are_overlaps_late: bool = False
     was_interrupted: bool = False
     reasons: list[str] = field(default_factory=list)
@@ -231,6 +237,8 @@ class _Campaign:
             return Deadline(weight * max(self.deadline.remaining / whole, least))
 
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
+        self.is_on_server = outside.has_relayed()
+        later = list(self._later_parts())
         for at, (stage, weight, work) in enumerate(later, 1):
             if outside.has_connected():  # Workers would disturb each other on that server.
                 self.options = replace(self.options, workers=1)
@@ -267,17 +275,22 @@ class _Campaign:
         ]
         is_open = self.adapter.control is Control.SCHEDULED
         searches = [search for search in searches if is_open and search[0] in chosen]
+        shares = _SHARES
+        if self.is_on_server:
+            shares = _SHARES_ON_SERVER
+            searches = [
+                (stage, search, given, usual // _FEWER_ON_SERVER[stage])
+                for stage, search, given, usual in searches
+            ]
         for stage, search, given, usual in searches:
             for_larger = usual // _IN_LARGER if has_larger else 0
             most = given or usual - for_larger
-            yield _Part(
-                stage, _SHARES[stage], partial(search, partial(self._in_small, stage), most)
-            )
+            yield _Part(stage, shares[stage], partial(search, partial(self._in_small, stage), most))
         if has_larger:
             yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
             for stage, search, given, usual in searches:
                 work = partial(search, self._in_larger, (given or usual) // _IN_LARGER)
-                yield _Part(stage, _SHARES[stage] * 2 / _IN_LARGER, work)
+                yield _Part(stage, shares[stage] * 2 / _IN_LARGER, work)
 
     def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
         """The small instances in which a stage has something to do."""
@@ -518,7 +531,8 @@ class _Campaign:
             doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
         for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
-            if tester is self._needed and not tester.fits:
+            is_sample_enough = self.is_on_server and tester.done.covered.any()
+            if tester is self._needed and not (tester.fits or is_sample_enough):
                 reasons += tester.late()
             else:
                 what = f"transitions of {tester.explored.name or 'the instance'}"

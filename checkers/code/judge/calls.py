@@ -5,7 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ....harness.history import Answer, Call, CallerVariables, Event, Fault, Observation, Refusal
+from ....harness.history import (
+    Answer,
+    Call,
+    CallerVariables,
+    Contention,
+    Event,
+    Fault,
+    Observation,
+    Refusal,
+)
 from ....language.values.labels import Label
 from ....traces.partial_states import IGNORE
 
@@ -15,7 +24,7 @@ class CallSpan:
     """A call that takes effect between the positions `began` and `ended` of its history.
 
     A blocked call counts as refused. An interrupted call `is_acknowledged` if it has told its
-    client that it is done.
+    client that it is done. A call `has_given_way` if it has met contention while another ran.
     """
 
     label: Label
@@ -28,6 +37,7 @@ class CallSpan:
     is_acknowledged: bool = False
     is_refused: bool = False
     is_interrupted: bool = False
+    has_given_way: bool = False
 
 
 def calls_of(events: Sequence[Event]) -> list[CallSpan]:
@@ -55,6 +65,8 @@ def calls_of(events: Sequence[Event]) -> list[CallSpan]:
                 for call in map(calls.__getitem__, numbers):
                     call.is_interrupted = True
                     call.ended = min(call.ended, at)
+    for call in (calls[event.call] for event in events if isinstance(event, Contention)):
+        call.has_given_way = _overlaps(call, list(calls.values()))
     _widen_refusals(list(calls.values()), looks, len(events))
     for call in calls.values():
         if not (call.has_returned or call.is_interrupted):  # The spec must forbid it in the end.

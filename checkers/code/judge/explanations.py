@@ -2,7 +2,8 @@
 
 A call takes effect at one moment between its beginning and its end. An interrupted call has
 happened wholly or, unless it has told its client so, not at all. It may have lost its messages, and
-the variables that its caller keeps may be ahead or behind.
+the variables that its caller keeps may be ahead or behind. A call that has given way to another
+need not have happened, unless it claims so.
 """
 
 from __future__ import annotations
@@ -101,6 +102,24 @@ class OrderSearch:
         is_silent = not call.is_acknowledged and (call.result is None or call.result is IGNORE)
         if call.may_be_dropped and is_silent:
             yield replace(self._lossy(before, call), is_whole=False)
+        if call.has_given_way and not self._claims_work(before, call):
+            yield replace(before, is_whole=False)
+
+    def _claims_work(self, before: Explanation, call: CallSpan) -> bool:
+        """True if a call has answered as if it had done its work. Then it must have done it."""
+        spec = self._spec
+        if call.is_refused:
+            return False
+        if spec.semantics.returns(call.label.action) and call.result is not IGNORE:
+            return any(
+                target != state and not result_differences(result, call.result)
+                for state in (*self.starts, before.state)
+                for _, target, result in spec.outcomes(state, call.label)
+            )
+        if call.label.kind is Kind.DELIVER:  # Its message must be seen to stay.
+            shown = self._history.shown
+            return all(shown.get(name, IGNORE) is IGNORE for name in self._history.messages)
+        return call.label.kind is Kind.REQUEST
 
     def _as_answered(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
         """The steps of a call that give the code's answer."""

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import chain, takewhile
 from typing import NamedTuple
 
 from .....harness.adapter import Adapter, Control, KeyedAdapter
 from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
+from .....harness.outside import has_relayed
 from .....language.base.diagnostics import SpecErrors
 from .....language.evaluation.traps import is_limit, unsafe_store
 from .....language.instance import Instance
@@ -47,6 +49,8 @@ _PILED = 1000  # steps of the code in a size past its threshold
 _PILES = 10  # runs in such a size
 _WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
+_ON_SERVER = 5  # the cost of a run on a real server
+_ON_SERVER_STEPS = 200  # of each size there
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
 
 
@@ -119,6 +123,9 @@ def run_larger(
     cost = _cost(sizes.example, adapter)
     if cost > _INTERPRETED:
         sizes.threshold = 0  # Such code has too few runs to spare any.
+    is_rationed = has_relayed() and not runs
+    if is_rationed:
+        cost = max(cost, _ON_SERVER)
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(
         sizes=sizes,
@@ -127,6 +134,7 @@ def run_larger(
         budget=_SHRINKING // min(cost, 10),
         properties=properties,
         model=model,
+        is_rationed=is_rationed,
     )
     if isinstance(adapter, KeyedAdapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
@@ -167,6 +175,7 @@ class _SizeResult:
     failure: RunFailure | None = None
     spec_failure: SpecRun | None = None
     too_large: str = ""
+    is_cut_short: bool = False
     stopped: type[BaseException] | None = None
 
 
@@ -179,12 +188,15 @@ class _Search:
     properties: Collection[str] | None
     model: str
     key_plans: Sequence[RunPlan] = ()
+    is_rationed: bool = False
+    """True if steps are so slow that each size gets only its best runs, and a part of the time."""
 
     def __post_init__(self) -> None:
         self._counts = RunCounts()
         self._driven = list[Size]()
         self._omissions: list[Omission] = []
         self._keys = 0
+        self._is_cut_short = False
         self._best: list[tuple[Size, _SizeResult]] = []
 
     def result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
@@ -194,7 +206,7 @@ class _Search:
         done = self._counts
         try:
             finding = self._searched(workers, tell) or self._with_keys(tell)
-            is_complete = True
+            is_complete = not self._is_cut_short
         except KeyboardInterrupt:
             self._omissions.append(INTERRUPTION)
         except Limit.TIME.reached():
@@ -302,7 +314,9 @@ class _Search:
                 later = (later.parameters for later in sizes[at + 1 :])
                 is_left_out = not sizes[at].raised and sizes[at].parameters in later
                 plans = () if is_left_out else self._plans_of(at, sizes)
-                found.append(self._tried(sizes[at], plans, counting))
+                parts = len(sizes[at::workers]) + (_FOR_KEYS if self.key_plans else 0)
+                ration = Deadline(self.code.deadline.remaining / parts)
+                found.append(self._tried(sizes[at], plans, counting, ration))
                 if found[-1].failure or found[-1].stopped:
                     break
             return found
@@ -337,7 +351,7 @@ class _Search:
         return instance is None or (self.sizes.example.compiled and _is_wide(instance))
 
     def _tried(
-        self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
+        self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None], ration: Deadline
     ) -> _SizeResult:
         """Draw the runs of one size, and drive the code along them."""
         result = _SizeResult()
@@ -350,7 +364,15 @@ class _Search:
         try:
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
-            result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
+            driven: Iterable[SpecRun] = runs
+            if self.is_rationed:
+                runs = list(_first_steps(runs, _ON_SERVER_STEPS))
+                driven = chain(runs[:1], takewhile(lambda _: not ration.is_over, runs[1:]))
+            counts = result.counts
+            result.failure = self.code.failure(instance, size.parameters, driven, counts, tell)
+            if self.is_rationed:
+                result.is_cut_short = counts.runs < len(runs) and not result.failure
+                del runs[counts.runs :]
             if size.is_reused and size.raised and self.code.adapter.control is Control.SCHEDULED:
                 result.best = runs[: _KEPT // size.length]
                 result.capacities = instance.capacities
@@ -387,6 +409,7 @@ class _Search:
     def _note(self, size: Size, result: _SizeResult) -> None:
         """Add the result of a size. Raises LimitReached and KeyboardInterrupt."""
         self._counts.add(result.counts)
+        self._is_cut_short |= result.is_cut_short
         if result.counts.runs and not result.failure:
             self._driven.append(size)
             self._best += [(size, result)] if result.best else []

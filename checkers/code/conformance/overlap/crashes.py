@@ -15,11 +15,13 @@ from .....harness.event_loop.schedule import CANCEL, CRASH
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import History
+from .....harness.outside import has_relayed
+from .....language.values.core import Node
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import state_differences
 from .....traces.display.glossary import roles_of
-from .....traces.formatting import step_text
+from .....traces.formatting import show, step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
@@ -27,6 +29,7 @@ from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
 from .declared import HostProber
+from .priorities import CrashPlaces, Likeness, ranked, step_rank
 from .probes import InferredNode, StepMoment, StepProbe
 from .probing import StepProber
 from .runner import CaseRunner
@@ -34,6 +37,7 @@ from .sampling import OverlapSampler
 from .states import SampledStates, sampled
 from .trials import CrashInStep, FaultTrial
 
+_IN_GROUP = 4  # crashes in a group of moments, roughly
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 
 
@@ -61,12 +65,14 @@ class _StruckStep(NamedTuple):
     probe: StepProbe | None
     runs: list[_FaultRun]
     doubts: list[Omission]
+    is_alone: bool = False
 
     @property
     def node(self) -> InferredNode:
         return (self.probe and self.probe.inferred) or InferredNode()
 
 
+_Trial = tuple[OverlapCase, CrashPlaces]
 Results = Sequence[tuple[OverlapCase, _StruckStep]]
 Runs = Sequence[tuple[OverlapCase, _FaultRun]]
 
@@ -93,7 +99,14 @@ class CrashTester(CaseRunner):
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
-        found = self._each(self._struck, cases, workers, Deadline(seconds))
+        if has_relayed():
+            trials = ranked(self._trials(cases))[: -(-most // _IN_GROUP)]
+            cases = [case for case, _ in trials]
+            found = self._each(self._struck_at, trials, workers, Deadline(seconds), _is_decisive)
+            if any(map(_is_decisive, found)):
+                del cases[len(found) :]
+        else:
+            found = self._each(self._struck, cases, workers, Deadline(seconds))
         results = _without_wrong_guesses(list(zip(cases, found, strict=False)))
         runs = [
             (replace(case, moment=run.moment, loss=run.loss), run)
@@ -130,6 +143,16 @@ class CrashTester(CaseRunner):
             struck=frozenset(case.steps[0].action for case, _ in runs if case.fault == CRASH),
         )
         return coverage, group
+
+    def _trials(self, cases: Sequence[OverlapCase]) -> Iterator[tuple[float, Likeness, _Trial]]:
+        """Each case with each group of moments, for `ranked`."""
+        for case in cases:
+            step = self._paths.lane(case.states[-1], case.steps[:1])[0]
+            rank = step_rank(len(step.changes)) * (4 if case.lanes[1:] else 1)
+            plain = [show(x) for _, x in step.label.parameters if not isinstance(x, Node)]
+            for places in CrashPlaces:
+                kind = places, case.fault, case.actions, *(x.action for x in case.recovery)
+                yield rank * places, (kind, frozenset(step.changes), (*plain,)), (case, places)
 
     def _sends(self, case: OverlapCase) -> bool:
         (step,) = self._paths.lane(case.states[-1], case.steps[:1])
@@ -208,10 +231,16 @@ class CrashTester(CaseRunner):
         found = self._ran(case, probe)
         return self._ran(case, probe) if has_hosts else found
 
-    def _struck(self, case: OverlapCase) -> _StruckStep:
-        """Run a case for each of its moments."""
+    def _struck_at(self, trial: _Trial) -> _StruckStep:
+        case, places = trial
+        return self._struck(case, places.among)
+
+    def _struck(
+        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
+    ) -> _StruckStep:
+        """Run a case for each of its moments, or for some."""
         probe, ending = self._probed(case)
-        struck = _StruckStep(probe, [], [])
+        struck = _StruckStep(probe, [], [], is_alone=not case.lanes[1:])
         if probe is None:
             assert ending is not None
             if ending.signature == BLOCKS:
@@ -228,7 +257,7 @@ class CrashTester(CaseRunner):
             moments = [moment for moment in probe.moments if not moment.is_repeat]
             if FaultTrial.kind_of(case) is CrashInStep:
                 moments.append(StepMoment(Moment()))  # right after the step
-            for moment in moments:
+            for moment in chosen(moments):
                 self._with_each_loss(replace(case, moment=moment.at), moment.callees, struck)
         return struck._replace(doubts=list(dict.fromkeys(struck.doubts)))
 
@@ -291,7 +320,8 @@ class CrashTester(CaseRunner):
                 return
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
-        return any(run.fails_like(failed) for run in self._struck(case).runs)
+        struck = self._struck(case, lambda moments: [x for x in moments if x.at == failed.moment])
+        return any(run.fails_like(failed) for run in struck.runs)
 
     async def _test(
         self,
@@ -311,6 +341,13 @@ def _has_failed(case: OverlapCase, run: _FaultRun, harmless: Container[str]) -> 
         return False
     may_be_half = run.half is not None or bool(case.lanes[1:])
     return not (may_be_half and case.steps[0].action in harmless)
+
+
+def _is_decisive(struck: _StruckStep) -> bool:
+    """True for a failure that no other case can show to be harmless, or a wrong guess."""
+    failed = (run for run in struck.runs if run.ending not in (None, *_UNJUDGED))
+    is_plain = any(run.half is None and not run.callees for run in failed)
+    return is_plain and struck.is_alone and not struck.node.is_holder
 
 
 def _plainness(case: OverlapCase) -> tuple[int, ...]:

@@ -15,7 +15,16 @@ from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
-from .....harness.history import Answer, Call, FreeRun, Observation, ProcessesEnd, Refusal
+from .....harness.event_loop.threads import actor
+from .....harness.history import (
+    Answer,
+    Call,
+    Contention,
+    FreeRun,
+    Observation,
+    ProcessesEnd,
+    Refusal,
+)
 from .....harness.lockstep.session_run import is_passive
 from .....harness.user_errors import raised_by_code
 from .....language.declare.processes import move_of
@@ -26,6 +35,7 @@ from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
 from .cases import IN_TURN, OverlapCase, OverlappingStep, orders
+from .contention import has_given_way, remedy
 from .runner import (
     ClosestOrder,
     TrialSubjects,
@@ -152,7 +162,16 @@ class LaneRun:
     async def _in_lane(self, step: OverlappingStep, *, may_be_dropped: bool, is_last: bool) -> None:
         driver = self.driver
         take = partial(driver.call, "apply", step.label, dict(step.before), dict(step.after))
-        answer = await self._call(Call(step.label, may_be_dropped=may_be_dropped), take)
+        log = driver.loop.servers.log
+        logged = len(log)
+        number = len(self.history.events)
+        try:
+            answer = await self._call(Call(step.label, may_be_dropped=may_be_dropped), take)
+        except Exception as error:
+            self._advise(error, remedy(log[logged:]))
+            raise
+        if number not in self._errors and has_given_way(log[logged:], actor(), self.case.lanes):
+            self.history.add(Contention(number))
         if answer is None:
             return
         if is_answer(driver, step.label, answer.result):
@@ -162,6 +181,14 @@ class LaneRun:
         if not is_last and driver.has("quiet"):
             await driver.settle()
             self.history.add(answer)
+
+    def _advise(self, error: Exception, advice: str) -> None:
+        """End the run for an exception, with some advice in place of its further lines."""
+        loop = self.driver.loop
+        if advice and not isinstance(error, NondeterministicStep):
+            loop.raised(actor(), error, handled=True)
+            if (ending := loop.scheduler.ending) is not None:
+                loop.scheduler.ending = replace(ending, details=(advice,))
 
     async def _conclude(self, *, is_done: bool) -> None:
         """Observe the state, then look for late changes, then take the steps that follow."""

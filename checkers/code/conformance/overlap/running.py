@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, islice, repeat
@@ -15,6 +15,7 @@ from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.scheduler import AbortReason
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import History, Observation
+from .....harness.outside import has_relayed
 from .....language.declare.processes import move_of
 from .....language.ir.nodes import Kind
 from .....language.values.labels import Label
@@ -30,12 +31,17 @@ from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
 from .cases import OverlapCase, OverlappingStep, client, orders
 from .lanes import DELAY, LaneRun
+from .priorities import Likeness, meeting_ranks, ranked
+from .probes import StepMoment
 from .probing import StepProber, awaits_of, is_gated
 from .runner import CaseRunner
 from .sampling import OverlapSampler
 from .states import RunStates, SampledStates, sampled, spread, steered_actions
 
 T = TypeVar("T")
+
+_FEW = 20  # random runs on a real server, beyond as many as were aimed
+_BEGINNING = 10  # steps of a run in which cases begin, on a real server: each trial repeats them
 
 
 @dataclass(frozen=True)
@@ -79,7 +85,11 @@ class OverlapTester(CaseRunner):
         states = sampled(spec, options["seed"])
         sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
         search = _OverlapSearch(Deadline(seconds), options)
-        failed = self._at_awaits(search, sampler, schedules * 3 // 4, seconds)
+        if has_relayed():
+            failed = self._at_round_trips(search, sampler, schedules * 7 // 8, seconds)
+            schedules = min(schedules, 2 * len(search.ran) + _FEW)
+        else:
+            failed = self._at_awaits(search, sampler, schedules * 3 // 4, seconds)
         failed = [case for case in failed if not self._is_too_early(search, case)]
         aimed = len(search.ran)
         if failed:
@@ -112,6 +122,8 @@ class OverlapTester(CaseRunner):
         self, runs: Sequence[SpecRun], seed: int, workers: int, deadline: Deadline
     ) -> RunStates:
         """Take the code along runs, and sample their states by the awaits of the next step."""
+        if has_relayed():
+            runs = [run.until(_BEGINNING) for run in runs]
         return RunStates(
             self.instance, runs, self._each(self._awaits, runs, workers, deadline), seed
         )
@@ -138,9 +150,12 @@ class OverlapTester(CaseRunner):
         work: Callable[[OverlapCase], T],
         cases: list[OverlapCase],
         deadline: Deadline | None = None,
+        is_last: Callable[[T], bool] = lambda _: False,
     ) -> list[T]:
-        found = self._each(work, cases, search.options["workers"], deadline or search.deadline)
-        search.is_late |= len(found) < len(cases)
+        found = self._each(
+            work, cases, search.options["workers"], deadline or search.deadline, is_last
+        )
+        search.is_late |= len(found) < len(cases) and not is_last(found[-1])
         return found
 
     def _at_awaits(
@@ -167,7 +182,61 @@ class OverlapTester(CaseRunner):
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
         aimed = spread(meetings, Random(search.options["seed"]))[:most]
-        results = zip(aimed, self._all(search, self._judged, aimed), strict=False)
+        return self._failures(search, aimed, self._all(search, self._judged, aimed))
+
+    def _at_round_trips(
+        self, search: _OverlapSearch, sampler: OverlapSampler, most: int, seconds: float
+    ) -> list[OverlapCase]:
+        """Begin steps at the moments of others, in the order of `priorities`, until one fails.
+
+        Only some first steps are probed. The others take the moments of a step of their kind.
+        """
+        pairs = sampler.ranked_pairs(most)
+        search.pairs = [case for _, case in pairs]
+        search.deadline = Deadline(seconds)
+        aiming = Deadline(seconds * 7 / 8)
+        steps = {(case.states[-1], case.steps[0]): case for case in search.pairs}
+        kinds = ((case.kinds[0], case) for case in steps.values())
+        probed = spread(kinds, Random(search.options["seed"]))
+        del probed[max(most // 8, len({case.kinds[0] for case in probed})) :]
+        found = self._all(search, self._first_moments, probed, Deadline(seconds / 4))
+        search.leave_out(probed, found)
+        known: dict[Hashable, Sequence[StepMoment]] = {}
+        for case, moments in zip(probed, found, strict=False):
+            known[case.states[-1], case.steps[0]] = moments or ()
+            known[case.kinds[0]] = max(known.get(case.kinds[0], ()), moments or (), key=len)
+        trials = list[tuple[float, Likeness, OverlapCase]]()
+        for rank, case in pairs:
+            of_kind = () if case.is_of_restart else known.get(case.kinds[0], ())
+            own = known.get((case.states[-1], case.steps[0]), of_kind)
+            trials += self._trials(rank, case, own)
+        aimed = ranked(trials)[:most]
+        results = self._all(search, self._judged, aimed, aiming, _is_race)
+        return self._failures(search, aimed, results)
+
+    def _trials(
+        self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
+    ) -> Iterator[tuple[float, Likeness, OverlapCase]]:
+        """A pair at each moment. Trials are alike if an action meets the same statement."""
+        path = tuple(moment.awaits for moment in moments if moment.is_at_server)
+        for factor, moment in meeting_ranks(self._open_moments(case, moments)):
+            place = moment.at.resource, moment.awaits, case.steps[-1].action
+            trial = replace(case, moment=moment.at, is_shown=moment.is_shown)
+            yield rank * factor, (place, path, case.kinds), trial
+
+    def _open_moments(self, case: OverlapCase, moments: Iterable[StepMoment]) -> list[StepMoment]:
+        """The moments of the first step at which the second can begin."""
+        is_free = not self._take_turns(case)
+        return [moment for moment in moments if moment.is_answered or (is_free and moment.awaits)]
+
+    def _failures(
+        self,
+        search: _OverlapSearch,
+        aimed: list[OverlapCase],
+        found: Iterable[tuple[OverlapCase | _Skipped, bool]],
+    ) -> list[OverlapCase]:
+        """Note the cases that have run, and return those that have failed."""
+        results = zip(aimed, found, strict=False)
         judged = [
             (case and case.at(original), has_failed) for original, (case, has_failed) in results
         ]
@@ -226,7 +295,7 @@ class OverlapTester(CaseRunner):
         if group is None or case.strict or not case.is_of_restart:
             return found, group
         (meetings,) = self._each(self._meetings, [case], 1, NO_DEADLINE)
-        if any(meeting.is_shown for _, meeting in meetings or () if meeting.moment == case.moment):
+        if any(meeting.is_shown for _, meeting in meetings or () if meeting.moment == case.meeting):
             return found, group
         return Interleaving(schedules=1, different=1), None
 
@@ -317,16 +386,24 @@ class OverlapTester(CaseRunner):
         self._ran(OverlapCase(run.states[:1], (), ()), probe)
         return found
 
-    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]] | _Skipped:
-        """A case for each moment of the first step, with the awaits that meet in it."""
-        (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
+    async def _moments(self, case: OverlapCase, driver: SessionDriver) -> list[StepMoment]:
+        """Take the first step, and return its moments."""
+        (first,) = self._paths.lane(case.states[-1], case.steps[:1])
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
+        moments = (await StepProber(driver, first, restored).for_overlap()).moments
+        return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
+
+    def _first_moments(self, case: OverlapCase) -> list[StepMoment] | _Skipped:
+        return self._probed(case, partial(self._moments, case))
+
+    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]] | _Skipped:
+        """A case for each moment of the first step, with the awaits that meet in it."""
+        (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
 
         async def probe(driver: SessionDriver) -> list[tuple[Hashable, OverlapCase]]:
-            moments = (await StepProber(driver, first, restored).for_overlap()).moments
-            moments = tuple(x for x in moments if x.is_answered or not self._take_turns(case))
+            moments = self._open_moments(case, await self._moments(case, driver))
             awaits: Hashable = None
             if moments and second.before == first.after:
                 awaits = tuple(
@@ -335,12 +412,16 @@ class OverlapTester(CaseRunner):
             return [
                 (
                     (case.kinds, moment.awaits, moment.is_repeat, awaits),
-                    replace(case, moment=moment.at, is_shown=moment.is_shown or not restored),
+                    replace(case, moment=moment.at, is_shown=moment.is_shown),
                 )
                 for moment in moments
-                if moment.awaits or moment.is_answered
             ]
 
+        return self._probed(case, probe)
+
+    def _probed(
+        self, case: OverlapCase, probe: Callable[[SessionDriver], Awaitable[list[T]]]
+    ) -> list[T] | _Skipped:
         found, ending = self._ran(case, probe)
         if found is None and ending is not None and ending.signature != BLOCKS:
             return _Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
@@ -413,3 +494,9 @@ class OverlapTester(CaseRunner):
         for task in await (run.run_processes() if self._is_of_processes(case) else run.overlap()):
             task.cancel()
         return run.is_interrupted
+
+
+def _is_race(judged: tuple[OverlapCase | _Skipped, bool]) -> bool:
+    """True for a failure that cannot turn out to be a mere doubt."""
+    case, has_failed = judged
+    return has_failed and isinstance(case, OverlapCase) and not case.is_of_restart

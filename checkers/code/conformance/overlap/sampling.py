@@ -11,7 +11,7 @@ from collections.abc import Container, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import islice, zip_longest
-from operator import ne
+from operator import attrgetter, ne
 from random import Random
 from typing import NamedTuple, TypeVar
 
@@ -24,11 +24,13 @@ from .....language.values.labels import Label
 from .....traces.display.events import SYSTEM, message_of
 from .....traces.formatting import show
 from .cases import Lanes, OverlapCase, client
+from .priorities import pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread
 
 T = TypeVar("T")
 
 _PAIRS = 100_000  # that are looked at
+_RANKED = 30_000  # and if only few can run
 _WIDTH = 40  # steps out of one state that are paired
 _DEPENDENT = 200  # states in which steps are paired for a crash
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
@@ -106,6 +108,34 @@ class OverlapSampler:
         )
         for some in zip_longest(*[first] * 5, *[second] * 2, third):
             yield from (self._followed(x) for x in some if x and x.kinds[0] not in without)
+
+    def ranked_pairs(self, most: int) -> list[tuple[float, OverlapCase]]:
+        """The most promising pairs, each with its factor: see `priorities`."""
+        choices = sorted((x for _, x in islice(self._pairs(), _RANKED)), key=attrgetter("state"))
+        kinds = (((choice.kinds, _shared_arguments(choice.lanes)), choice) for choice in choices)
+        trials = []
+        for choice in spread(kinds, self._chance)[: 20 * most]:
+            actions = tuple(label.action for lane in choice.lanes for label in lane)
+            rank = self._rank(choice)
+            likeness = actions, choice.kinds, _shared_arguments(choice.lanes)
+            trials.append((rank, likeness, (rank, choice)))
+        return [(rank, self._followed(choice)) for rank, choice in ranked(trials)[:most]]
+
+    def _rank(self, choice: _Choice) -> float:
+        states = self._states
+        (label,), (other, *more) = choice.lanes
+        first = states.step(choice.state, label)
+        assert first is not None
+        early = states.step(choice.state, other)
+        late = states.step(first.target, other)
+        swapped = early and states.step(early.target, label)
+        second = early or late
+        assert second is not None
+        interfere = True
+        if early and late and swapped and not more:
+            interfere = (early.changes, first.changes) != (late.changes, swapped.changes)
+            interfere |= states.values(late.target) != states.values(swapped.target)
+        return pair_rank(first, second, interfere=interfere) * (1 if early else 2)
 
     def _pairs(self) -> Iterator[tuple[int, _Choice]]:
         """Pairs with their rank: 0 if their order matters, 1 if they may share a node, else 2."""
@@ -315,6 +345,12 @@ class OverlapSampler:
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
     return [step for step in steps if step.label.kind not in BY_ENVIRONMENT]
+
+
+def _shared_arguments(lanes: Lanes) -> tuple[bool, ...]:
+    """For each argument of the last step, True if the first step has it too."""
+    arguments = [value for _, value in lanes[0][0].parameters]
+    return tuple(value in arguments for _, value in lanes[-1][-1].parameters)
 
 
 def _may_share_node(first: SampledStep, second: SampledStep) -> bool:

@@ -23,10 +23,12 @@ from .....harness.history import (
     Answer,
     Call,
     CallerVariables,
+    Contention,
     Fault,
     History,
     Reboot,
 )
+from .....harness.servers.protocols import is_database_library
 from .....harness.user_errors import error_line, raised_by_code
 from .....language.ir.nodes import Kind
 from .....language.values.labels import Label
@@ -36,6 +38,7 @@ from .....traces.formatting import step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
 from .cases import OverlapCase, OverlappingStep
+from .contention import has_given_way
 from .declared import DeclaredHosts
 from .points import CrashPoints
 from .power_loss import InferredHost
@@ -51,6 +54,7 @@ from .runner import (
 )
 
 _MARGIN = 1e-4  # virtual seconds
+_CONNECTION_ERRORS = "OperationalError", "InterfaceError", "ConnectionError", "PendingRollbackError"
 Differences = tuple[FieldDiff, ...]
 
 
@@ -243,10 +247,18 @@ class FaultTrial(ABC):
                 await self.driver.step(*step, expected=step.before)
             except Exception as error:
                 is_stop = step.label.kind is Kind.CRASH and len(self.case.then) > 1
-                is_imitation = is_stop or _is_held(error)
+                is_imitation = is_stop or _is_held(error) or self._is_cut_off(error)
                 if raised_by_code(error, self.subjects.adapter) and not is_imitation:
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
+
+    def _is_cut_off(self, error: Exception) -> bool:
+        """True for the error of a connection that the adapter has kept although it has crashed."""
+        kinds = (kind for kind in type(error).__mro__ if is_database_library(kind.__module__))
+        trips = [entry.trip for entry in self.driver.loop.servers.log if entry.trip]
+        is_servers = any(trip.request.has_failed for trip in trips[-2:])  # A rollback may follow.
+        is_of_connection = any(kind.__name__ in _CONNECTION_ERRORS for kind in kinds)
+        return self._points is not None and is_of_connection and not is_servers
 
     async def _settle(self) -> None:
         """Let the survivors go on for twice as long as the step took. Its answer may yet arrive."""
@@ -281,7 +293,7 @@ class FaultTrial(ABC):
         try:
             await self.driver.shown()
         except Exception as error:  # noqa: BLE001 - whatever the adapter raises
-            if _is_held(error):
+            if _is_held(error) or self._is_cut_off(error):
                 raise NondeterministicStep(f"project: {error_line(error)}") from None
             self._diverge(f"and then the adapter can show no state: {error_line(error)}")
             return None
@@ -371,6 +383,8 @@ class CrashInStep(FaultTrial):
         except StepBlocked as blocked:
             self._diverge(f"and it is blocked: {blocked}")
         except Exception as error:  # The adapter may not expect the step twice.
+            if self._is_cut_off(error):
+                raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
         else:
@@ -428,7 +442,8 @@ class CrashInOverlap(FaultTrial):
         _, second, *then = self._lane(*self.case.steps, *self.case.then)
         await driver.loop.idle()
         call = driver.call("apply", second.label, dict(second.before), dict(second.after))
-        task = driver.spawn(call, lane_name(self.case.lanes, 1))
+        logged = len(driver.loop.servers.log)
+        task = driver.spawn(call, name := lane_name(self.case.lanes, 1))
         await driver.loop.idle(task)
         self.is_void = not task.done()  # an older task that works for it would survive the crash
         error = task.exception() if task.done() and not task.cancelled() else StepRefused()
@@ -436,6 +451,8 @@ class CrashInOverlap(FaultTrial):
             self._second = self._history.add(Call(second.label))
             is_final = is_answer(driver, second.label, task.result())
             self._history.add(Answer(self._second, task.result(), is_final))
+            if has_given_way(driver.loop.servers.log[logged:], name, self.case.lanes):
+                self._history.add(Contention(self._second))
             self._text += f". Meanwhile {step_text(second.label)} has run"
         elif not isinstance(error, StepRefused):
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"

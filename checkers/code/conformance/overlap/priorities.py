@@ -1,0 +1,96 @@
+"""Orders the trials of code on a real server, where the time allows only a few hundred runs.
+
+Each trial has a rank, a product of factors from 1 upwards. The lowest goes first. A trial that is
+like earlier ones has its rank raised, so that no kind of trial takes all the time.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from enum import IntEnum
+from operator import itemgetter
+from typing import TypeVar
+
+from .....harness.event_loop.moments import REQUESTS
+from .....harness.event_loop.resources import Moment
+from .cases import IN_TURN
+from .probes import StepMoment, with_commits
+from .states import SampledStep, call_of
+
+T = TypeVar("T")
+
+_REPEATS = 0.25, 1.0, 4.0
+"""The rise of a rank for each earlier trial that is roughly, closely and exactly alike."""
+Likeness = tuple[Hashable, Hashable, Hashable]
+
+
+def ranked(trials: Iterable[tuple[float, Likeness, T]]) -> list[T]:
+    """The trials in their order. Each comes with its rank, and with three ever finer kinds."""
+    seen = Counter[Hashable]()
+    raised = []
+    for rank, kinds, trial in sorted(trials, key=itemgetter(0)):
+        keys = [kinds[: depth + 1] for depth in range(len(kinds))]
+        repeats = sum(rise * seen[key] for rise, key in zip(_REPEATS, keys, strict=True))
+        raised.append((rank * (1 + repeats), trial))
+        seen.update(keys)
+    return [trial for _, trial in sorted(raised, key=itemgetter(0))]
+
+
+class CrashPlaces(IntEnum):
+    """The groups of a step's moments, each with its factor.
+
+    The server undoes an open transaction, so most other crashes equal one beside a commit.
+    """
+
+    COMMITS = 1
+    REQUESTS = 6
+    LINES = 16
+
+    def among(self, moments: Sequence[StepMoment]) -> list[StepMoment]:
+        """The moments of this group. The first has the end, and all of a step without a server."""
+        has_requests = any(moment.is_at_server for moment in moments)
+
+        def group(moment: StepMoment) -> CrashPlaces:
+            if moment.is_at_commit or not moment.at or not has_requests:
+                return CrashPlaces.COMMITS
+            return CrashPlaces.REQUESTS if moment.is_at_server else CrashPlaces.LINES
+
+        return [moment for moment in with_commits(moments) if group(moment) is self]
+
+
+def step_rank(changes: int) -> float:
+    """The factor of a step that changes so many variables. More can fall apart in more ways."""
+    return 1 + 1 / changes if changes else 5
+
+
+def pair_rank(first: SampledStep, second: SampledStep, *, interfere: bool) -> float:
+    """The factor of two steps. They `interfere` if one changes what the other does."""
+    arguments = [value for _, value in first.label.parameters]
+    have_same_argument = any(value in arguments for _, value in second.label.parameters)
+    rank = step_rank(len(first.changes)) * step_rank(len(second.changes))
+    if call_of(first.label) == call_of(second.label):
+        return rank
+    if interfere:
+        return rank * 1.2
+    if set(first.changes).isdisjoint(second.changes):
+        rank *= 2
+    return rank * (1.5 if have_same_argument else 2)
+
+
+def meeting_ranks(moments: Sequence[StepMoment]) -> Iterator[tuple[float, StepMoment]]:
+    """The moments at which a second step may begin, each with its factor.
+
+    The best lie between two requests. Before the first request, nothing has been read yet, but from
+    there two steps can go through the same statements side by side.
+    """
+    has_requests = any(moment.is_at_server for moment in moments)
+    for moment in moments:
+        if moment.at.resource == REQUESTS:
+            is_first = moment.at.number == 1
+            yield 8 if is_first else 1, moment
+            yield 1 if is_first else 6, moment._replace(at=Moment(IN_TURN, moment.at.number))
+        elif moment.is_at_server or not has_requests:
+            yield 3, moment
+        else:
+            yield 12, moment
