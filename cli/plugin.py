@@ -56,6 +56,24 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     session.config.add_cleanup(leave)
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_logreport(report: pytest.TestReport | pytest.CollectReport) -> None:
+    """Mask passwords in tracebacks and captured output, once Quorate has been told one."""
+    passwords = sys.modules.get("quorate.support.passwords")
+    if passwords is None or not passwords.known:
+        return
+    masked = passwords.without_passwords
+    report.sections = [(title, masked(text)) for title, text in report.sections]
+    if report.failed and masked(report.longreprtext) != report.longreprtext:
+        report.longrepr = masked(report.longreprtext)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collectreport(report: pytest.CollectReport) -> None:
+    """Do the same for a module that fails when it is imported."""
+    pytest_runtest_logreport(report)
+
+
 def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
     """Keep doubts as properties of a test. A warning would fail it under `-W error`."""
     item.user_properties += doubt_properties(omissions)

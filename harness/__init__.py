@@ -12,7 +12,7 @@ from .log_map import LogMap
 
 if TYPE_CHECKING:
     from .conformance import check_adapter
-    from .servers.setup.urls import postgres_url, redis_url
+    from .server_urls import postgres_url, redis_url
 
 __all__ = [
     "IGNORE",
@@ -34,8 +34,8 @@ __all__ = [
 
 _LAZY = {
     "check_adapter": ".conformance",
-    "postgres_url": ".servers.setup.urls",
-    "redis_url": ".servers.setup.urls",
+    "postgres_url": ".server_urls",
+    "redis_url": ".server_urls",
 }
 
 

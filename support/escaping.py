@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import re
 
+from .passwords import without_passwords
+
 _SIGNS = {
     **{code: 0x2400 + code for code in range(0x20) if chr(code) not in "\t\n"},  # ␀ to ␟
     0x7F: 0x2421,  # ␡
@@ -23,7 +25,9 @@ def plain(text: str) -> str:
     """The text with a sign for each control character, but for tabs and ends of lines.
 
     In GitHub Actions, a backslash also keeps a line such as `::warning::` from being obeyed.
+    The passwords of servers are masked.
     """
+    text = without_passwords(text)
     if not (text.isascii() and text.isprintable()):
         text = text.translate(_SIGNS)
     if ("::" in text or "##[" in text) and os.environ.get("GITHUB_ACTIONS") == "true":

@@ -45,12 +45,13 @@ def pair() -> tuple[Connection[Any, Any], Connection[Any, Any]]:
     return watched, held
 
 
-_of_process = functools.cache(pair)
+of_process = functools.cache(pair)
+"""The lifeline that closes when this process ends."""
 
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
     """Fork a child that runs `work` and dies with this process."""
-    context, watched = multiprocessing.get_context("fork"), _of_process()[0]
+    context, watched = multiprocessing.get_context("fork"), of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
     with warnings.catch_warnings():  # Python cannot tell the threads named above from unsafe ones
         warnings.filterwarnings("ignore", r".* is multi-threaded, use of fork", DeprecationWarning)
@@ -86,7 +87,7 @@ def _before_fork() -> None:
 def _after_fork() -> None:
     for end in _held:
         end.close()
-    _of_process.cache_clear()
+    of_process.cache_clear()
     if hasattr(_forking, "ends"):
         _watch(_forking.ends[0])
     if vars(_forking).pop("is_ours", False):

@@ -24,7 +24,7 @@ from dataclasses import dataclass, replace
 from multiprocessing.connection import Connection, wait
 from typing import IO, Any, Generic, TypeVar, cast
 
-from . import lifeline
+from . import keeper, lifeline
 from .limits import NO_DEADLINE, Deadline, LimitReached
 from .stalls import StallWatch
 
@@ -222,6 +222,7 @@ class _WorkerProcess:
         self.pipe, theirs = multiprocessing.Pipe()
         self._output = _scratch_file() if pool.capture else None
         self._watch = StallWatch()
+        keeper.family()
         with theirs:
             self._process = lifeline.start(self._serve, pool, theirs, work, task)
 

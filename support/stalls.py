@@ -42,6 +42,9 @@ _EVERY = 0.5  # seconds between two looks at a process that is no worker
 _own_watch: StallWatch | None = None
 _listeners: list[Callable[[WorkerStalled], None]] = []
 _has_abandoned = False
+_excuses: list[float] = []  # the times at which those began that still last
+_excused_seconds = 0.0
+os.register_at_fork(after_in_child=_excuses.clear)
 
 
 class WorkerStalled(LimitReached):
@@ -57,6 +60,7 @@ class StallWatch:
         """Make it before the fork."""
         self._due = memoryview(mmap.mmap(-1, 8)).cast("d")
         self._due[0] = math.inf
+        self._is_excused = mmap.mmap(-1, 1)
         self._reading, self._writing = os.pipe()
         self._worker = 0
 
@@ -72,9 +76,15 @@ class StallWatch:
         if self._worker == os.getpid():
             self._due[0] = real_time() + seconds
 
+    def excuse(self, *, is_on: bool, seconds: float = 0.0) -> None:
+        """Suspend the promise, or resume it with some more seconds."""
+        if self._worker == os.getpid():
+            self._due[0] += seconds
+            self._is_excused[0] = is_on
+
     def stall(self, worker: int) -> WorkerStalled | None:
         """The error for a worker that is overdue. The caller has to kill it."""
-        if (due := self._due[0]) > real_time():
+        if (due := self._due[0]) > real_time() or self._is_excused[0]:
             return None
         time.sleep(_SECOND_LOOK)  # All may have been suspended together, as by Ctrl-Z.
         if self._due[0] != due:
@@ -104,6 +114,34 @@ def _stack(text: str) -> Stack:
 def real_time() -> float:
     """A clock in seconds that all processes share, and that the scheduler does not intercept."""
     return os.times().elapsed
+
+
+@contextmanager
+def excused() -> Iterator[None]:
+    """Mark a wait of Quorate's own, as for a database. It does not count as the code's time."""
+    global _excused_seconds
+    _excuses.append(real_time())
+    if _own_watch is not None:
+        _own_watch.excuse(is_on=True)
+    try:
+        yield
+    finally:
+        began = _excuses.pop()
+        if not _excuses:
+            seconds = real_time() - began
+            _excused_seconds += seconds
+            if _own_watch is not None:
+                _own_watch.excuse(is_on=False, seconds=seconds)
+
+
+def is_excused() -> bool:
+    """True while a thread of this process is within `excused`."""
+    return bool(_excuses)
+
+
+def charged_time() -> float:
+    """Like `real_time`, but it stands still within `excused`."""
+    return min([real_time(), *_excuses]) - _excused_seconds
 
 
 def promise_progress(seconds: float) -> None:

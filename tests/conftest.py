@@ -13,6 +13,7 @@ from _pytest import runner
 from hypothesis import settings
 
 from quorate.api.catalog import packages, registry
+from quorate.harness.servers import leases
 from quorate.language import instantiate
 from quorate.language.base.stack import on_large_stack
 from quorate.language.reference import ReferenceSemantics
@@ -58,6 +59,7 @@ def imports_of_one_file(tmp_path_factory):
     """Files of tests may run in any order."""
     with forgetting(tmp_path_factory.getbasetemp()):
         yield
+    leases.reset_in_place.clear()
 
 
 @pytest.fixture(autouse=True, scope="module")

@@ -45,6 +45,8 @@ from .purity import (
 
 _ENGINE = ("quorate.harness", "quorate.language", "quorate.support", "quorate.traces")
 """Packages covered by the engine version. Their loaded state varies between processes."""
+_ASKING_FOR_SERVERS = (b"postgres_url", b"redis_url")
+"""A module that calls these depends on a schema and a server, even if it keeps no value of them."""
 _PLAIN = (bool, int, float, complex, str, bytes, type(None), type(Ellipsis))
 _DICTS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)
 _GROUPS = (tuple, list, collections.deque, set, frozenset)
@@ -189,7 +191,10 @@ class _DigestCollector:
 
     def module(self, module: ModuleType) -> None:
         """Record a module's source and the current values of its names."""
-        source = hashlib.sha256(Path(module.__file__ or "").read_bytes()).hexdigest()
+        text = Path(module.__file__ or "").read_bytes()
+        if any(function in text for function in _ASKING_FOR_SERVERS):
+            raise _UndigestableValue
+        source = hashlib.sha256(text).hexdigest()
         names = {name: value for name, value in vars(module).items() if name not in _OF_MODULES}
         self._trusted = is_ours(module)
         values = [f"{name}={self.told(names[name])}" for name in sorted(names)]

@@ -19,6 +19,7 @@ from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_re
 from ...harness.nodes.events import NodeSystem
 from ...harness.outside import stall_doubts
 from ...harness.replay import ReplayResult
+from ...harness.servers.leases import without_setup
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
@@ -193,10 +194,19 @@ def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[J
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
         model = from_manifest(jobs[0].manifest)
-        sources = {name: _source(model, name) for name in {job.code.name for job in jobs}}
+        sources = {name: _cached_source(model, name) for name in {job.code.name for job in jobs}}
     except (UsageError, SpecErrors, SpecProblem):
         return [None] * len(jobs)  # reported when they are judged
     return [_recalled(job, model, limits, sources[job.code.name]) for job in jobs]
+
+
+def _cached_source(model: Model, name: str) -> str | None:
+    """Like `_source`, but starts no server: a verdict on code with a database is never cached."""
+    try:
+        with without_setup():
+            return _source(model, name)
+    except UsageError:
+        return None
 
 
 def _source(model: Model, name: str) -> str | None:

@@ -17,6 +17,7 @@ from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
 from ...support.omissions import Omission, omission_keys
+from ...support.passwords import without_passwords
 from .interrupts import answered
 from .observer import say
 from .spec_errors import collecting_spec_errors, take_spec_errors
@@ -54,7 +55,7 @@ class OutputTarget:
         if self.on_stdout:
             erase()
             with tolerating_closed_output():
-                sys.stdout.write(plain(text) if sys.stdout.isatty() else text)
+                sys.stdout.write(plain(text) if sys.stdout.isatty() else without_passwords(text))
         elif self._path is not None:
             try:
                 write_whole(self._path, text)

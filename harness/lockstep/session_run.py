@@ -8,7 +8,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future, wait
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from copy import deepcopy
 from functools import wraps
 from typing import TYPE_CHECKING, Any, Concatenate, NamedTuple, ParamSpec, Protocol, TypeVar, cast
@@ -22,7 +22,7 @@ from ...language.values.labels import Label
 from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.plurals import counted
-from ...support.stalls import OVERTIME, abandon_thread, ending_within
+from ...support.stalls import OVERTIME, abandon_thread, charged_time, ending_within
 from ...traces.differences import FieldDiff, first_text, state_differences
 from ...traces.formatting import show, step_text
 from ...traces.partial_states import Named
@@ -49,6 +49,8 @@ from ..adapter import (
 )
 from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
+from ..servers import leases
+from ..servers.contract import Unschedulable
 from ..user_errors import UnhandledTaskError, error_line, raised_by_code
 from .coverage import ComparedVariableCounts
 from .external import ExternalAdapter
@@ -192,8 +194,10 @@ class ThreadExecutor:
         self._calls.put((function, future))
         self.stuck = True
         with ending_within(self._limit + OVERTIME):
-            is_done = bool(wait([future], self._limit).done)
-        if not is_done:
+            end = charged_time() + self._limit
+            while not future.done() and (left := end - charged_time()) > 0:
+                wait([future], left)
+        if not future.done():
             future.cancel()
             self.stuck = not self._answers()
             reason = f"{_described(what)} did not return within {counted(self._limit, 'second')}"
@@ -280,6 +284,7 @@ class SessionRun:
         self.background = BackgroundTasks()
         self.has_raised = False
         self._session: Session | None = None
+        self._databases: ExitStack | None = None
         # Protocol checks are slow, so look up the per-step methods once.
         self._settles: ReportsQuiescence | None = None
         self._reports: ReportsEffects | None = None
@@ -302,8 +307,10 @@ class SessionRun:
         """Make the session; its state, which is the initial one."""
         if reason := model_mismatch(self._adapter, self._variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
+        self._lease_databases()
         self.background.enter()
-        own = made = self._call("start", lambda: self._made(parameters, flaws))
+        with leases.without_setup():
+            own = made = self._call("start", lambda: self._made(parameters, flaws))
         self.background.keep()
         needed = ("project",) if self._scheduled and self._processes else _METHODS
         if self._scheduled is not None:
@@ -319,6 +326,14 @@ class SessionRun:
         self._settle("the start")
         self._snapshots = self._results.start(initial) if self._results else []
         return self._compare(initial, tuple)
+
+    def _lease_databases(self) -> None:
+        """A scheduled session gets its databases when it connects. Any other needs them now."""
+        if leases.reset_in_place and self._adapter.control is not Control.SCHEDULED:
+            try:
+                self._databases = leases.lease_in_place()
+            except Unschedulable as error:
+                raise ReplayStopped(Outcome.INCONCLUSIVE, str(error)) from None
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
         if isinstance(self._adapter, ExternalAdapter):
@@ -533,6 +548,13 @@ class SessionRun:
 
     def close(self) -> str:
         """Close the session. Return an error message, or "" on success."""
+        try:
+            return self._close_session()
+        finally:
+            if self._databases is not None:
+                self._databases.close()
+
+    def _close_session(self) -> str:
         if self.calls.stuck:
             return "the session did not answer and was left behind, not closed"
         session = self._session

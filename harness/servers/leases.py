@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import fcntl
-import hashlib
-import os
-import tempfile
-from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
-from pathlib import Path
+from typing import Protocol
 
+from ...support.keeper import family
+from ...support.stalls import excused
 from .contract import Address
+from .turns import turn
 
 
 @dataclass(frozen=True)
@@ -22,29 +21,72 @@ class Database:
     name: str
 
 
-providers: dict[Database, Callable[[], AbstractContextManager[Database]]] = {}
-"""For each database that Quorate has set up, a way to borrow a copy in its initial state."""
+class Provider(Protocol):
+    """Stands behind a URL that Quorate has given out. Its contexts raise Unschedulable."""
 
-_held: set[Database] = set()
-os.register_at_fork(after_in_child=_held.clear)
+    def serves(self, asked: Database) -> bool:
+        """True for the database of the URL."""
+
+    def lend(self, asked: Database, run: object) -> AbstractContextManager[Database]:
+        """A database in the initial state that only this run uses."""
+
+    def in_place(self) -> AbstractContextManager[object]:
+        """Reset the database of the URL itself. The caller has its family's turn."""
 
 
-def leased(asked: Database) -> AbstractContextManager[Database]:
-    """The database that a run gets for the one which the program names."""
-    return providers[asked]() if asked in providers else _in_turn(asked)
+providers: list[Provider] = []
+reset_in_place: list[Provider] = []
+"""Those whose URL an unscheduled session may use. No relay leads it to a copy."""
+_setup_bans = 0
+
+
+def provider_of(asked: Database) -> Provider | None:
+    """The provider of a database, if Quorate has set it up."""
+    return next((provider for provider in providers if provider.serves(asked)), None)
+
+
+def leased(asked: Database, run: object = None) -> AbstractContextManager[Database]:
+    """The database that a run gets for the one which the program names.
+
+    Leases with the same `run` lead to the same server.
+    """
+    provider = provider_of(asked)
+    return in_turn(asked) if provider is None else provider.lend(asked, run)
 
 
 @contextmanager
-def _in_turn(database: Database) -> Iterator[Database]:
-    """Keep other processes from a database that the program resets by itself."""
-    if database in _held:
+def in_turn(database: Database) -> Iterator[Database]:
+    """Keep other processes from a database that has no copies.
+
+    The workers of a command have one lock for all such databases, so neither two names for a server
+    nor the order of connections can matter. Other commands know a database by its port and name.
+    """
+    address = database.address
+    port = address.rpartition(".s.PGSQL.")[2] if isinstance(address, str) else address[1]
+    with turn(family().folder.name), turn(f"{port} {database.name}"):
         yield database
-        return
-    digest = hashlib.sha256(repr(database).encode()).hexdigest()[:16]
-    with Path(tempfile.gettempdir(), f"quorate-{os.getuid()}-{digest}.lock").open("a") as file:
-        fcntl.lockf(file, fcntl.LOCK_EX)
-        _held.add(database)
-        try:
-            yield database
-        finally:
-            _held.discard(database)
+
+
+def lease_in_place() -> ExitStack:
+    """Reset the databases for an unscheduled session, and hold them until the result is closed."""
+    with ExitStack() as held, excused():
+        held.enter_context(turn(family().folder.name))
+        for provider in reset_in_place:
+            held.enter_context(provider.in_place())
+        return held.pop_all()
+
+
+@contextmanager
+def without_setup() -> Iterator[None]:
+    """Make a request for a new database fail with UsageError."""
+    global _setup_bans
+    _setup_bans += 1
+    try:
+        yield
+    finally:
+        _setup_bans -= 1
+
+
+def may_set_up() -> bool:
+    """False within `without_setup`."""
+    return not _setup_bans

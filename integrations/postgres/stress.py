@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import secrets
-import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from http.client import HTTPConnection
 from itertools import count
@@ -14,6 +13,7 @@ from typing import Any
 
 from ...checkers.code.histories.history import Operation
 from ...checkers.code.stress import Calls, ClientCall, Endpoint, NodeClusterView, Refused, Workload
+from ...harness.servers.setup.throwaway import postgres_programs as programs
 from ...support.errors import UsageError
 from ...support.plurals import counted
 
@@ -56,13 +56,6 @@ _AUDIT = (
     "SELECT (SELECT sum(balance) FROM accounts), (SELECT count(*) FROM pg_prepared_xacts), "
     "ARRAY(SELECT id FROM transfers)"
 )
-
-
-def programs() -> Path | None:
-    """The folder of `initdb` and `postgres`. Debian keeps it off the path."""
-    debian = Path("/usr/lib/postgresql").glob("*/bin/initdb")
-    found = shutil.which("initdb") or max(debian, default=None)
-    return Path(found).resolve().parent if found else None
 
 
 def server(folder: Path, port: int) -> list[str]:

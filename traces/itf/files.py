@@ -18,6 +18,7 @@ from ...language.outline import SpecOutline
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ...language.values.universe import Universe
+from ...support.passwords import without_passwords
 from ...support.system import sync
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
@@ -142,6 +143,7 @@ def _compact(item: Json) -> str:
 
 def write_atomically(path: Path, text: str) -> None:
     """Write the text of a trace, with the folders above it. Raises TraceError."""
+    text = without_passwords(text)
     temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
     try:
         path.parent.mkdir(parents=True, exist_ok=True)

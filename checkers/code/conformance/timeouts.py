@@ -14,7 +14,7 @@ from typing import Any, Protocol, TypeVar
 from ....harness.lockstep.session_run import InlineExecutor, leave_behind
 from ....language.base.stack import on_large_stack
 from ....support.limits import NO_DEADLINE, Deadline
-from ....support.stalls import OVERTIME, promise_progress
+from ....support.stalls import OVERTIME, is_excused, promise_progress
 
 W = TypeVar("W", contravariant=True)
 
@@ -97,7 +97,7 @@ class _CallTimer:
     def is_over(self) -> bool:
         """True if the call has had its time."""
         promise_progress(self._promised)
-        is_new = self._calls.number != self._number
+        is_new = self._calls.number != self._number or is_excused()
         if is_new:
             self._number = self._calls.number
             self._call = Deadline(self._call.seconds)

@@ -18,7 +18,7 @@ from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
 from ....harness.user_errors import is_foreign
-from ....support.stalls import real_time
+from ....support.stalls import charged_time, is_excused
 from .timeline import TimelineRecorder
 
 SPINS = "spins"
@@ -76,7 +76,7 @@ class Alarm:
         self._loop = loop
         self._spin = spin
         self._table = table
-        self._end = real_time() + seconds
+        self._end = charged_time() + seconds
         self._blocking = blocking
         self._standstill = _Standstill()
         self._own_time = 0.0
@@ -102,6 +102,8 @@ class Alarm:
             signal.setitimer(signal.ITIMER_REAL, 0)
 
     def _ring(self, _: int, frame: FrameType | None) -> None:
+        if is_excused():
+            return
         began = time.process_time()
         try:
             self._look(frame, began - self._own_time)
@@ -133,7 +135,7 @@ class Alarm:
             self._heed_waiting(line, still)
         elif self._spins(staying, used):
             self._end_spinning(staying)
-        elif real_time() > self._end:
+        elif charged_time() > self._end:
             self._late += 1
             is_suspect = (
                 self._table is None and self._spin < math.inf and used - self._since > _RING
@@ -151,7 +153,7 @@ class Alarm:
             self.waited_at = line
         if seconds < _BRIEFLY:
             return
-        is_over = scheduler.ending is not None or real_time() > self._end
+        is_over = scheduler.ending is not None or charged_time() > self._end
         is_held_up = threads.preempted and seconds >= self._blocking
         if not (is_over or is_held_up or outside.has_blocked(line)):
             return

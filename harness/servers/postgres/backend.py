@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from ....support.passwords import hide
 from ..contract import Address, Unschedulable
 from ..links import dial
 from . import messages, passwords, pausing, tls
@@ -53,6 +54,7 @@ class Backend:
     """A process of the server. Raises OSError, ServerError and PasswordNeeded."""
 
     def __init__(self, login: Login) -> None:
+        hide(login.password)
         self.login = login
         self.link = dial(login.address)
         self.greeting = b""

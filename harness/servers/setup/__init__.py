@@ -1,1 +1,1 @@
-"""Starts servers, and keeps the databases that runs are given. Start reading at `urls.py`."""
+"""Starts servers and keeps the databases that runs are given, for `harness/server_urls.py`."""

@@ -1,11 +1,9 @@
 """One server of each kind for a process of tests, and a way to run a program on them."""
 
-import atexit
 import functools
 import gc
 import inspect
 import signal
-from contextlib import ExitStack
 
 import pytest
 
@@ -16,16 +14,15 @@ from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.threads import as_program
 from quorate.harness.servers.setup import throwaway
+from quorate.harness.servers.setup.cluster import claimed_throwaway
 from quorate.support.errors import UsageError
-
-_servers = ExitStack()
-atexit.register(_servers.close)
+from quorate.support.keeper import kept
 
 
 @functools.cache
-def _started(server):
+def _started(server, key=None):
     try:
-        return _servers.enter_context(server())
+        return kept(server, key=key)
     except UsageError as error:
         pytest.skip(str(error))
 
@@ -33,24 +30,25 @@ def _started(server):
 @pytest.fixture(scope="session")
 def postgres():
     """The URL of a superuser of a PostgreSQL that nothing resets."""
-    return _started(throwaway.postgres_server)
+    return _started(claimed_throwaway)[0]
 
 
 @pytest.fixture(scope="session")
 def redis_server():
     """The URL of a Redis that nothing resets."""
-    return _started(throwaway.redis_server)
+    return _started(throwaway.redis_server, "never reset")
 
 
 @pytest.fixture(scope="session")
 def database(tmp_path_factory):
     """Turns SQL into the URL of a database that each scheduled run finds in that state."""
+    _started(claimed_throwaway)
 
     @functools.cache
     def with_schema(sql=""):
         schema = tmp_path_factory.mktemp("schema") / "schema.sql"
         schema.write_text(sql)
-        return postgres_url(schema=schema, server=_started(throwaway.postgres_server))
+        return postgres_url(schema=schema)
 
     return with_schema
 

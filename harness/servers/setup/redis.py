@@ -1,0 +1,194 @@
+"""Lends out empty Redis databases: a throwaway server to each run, or a named database in turn."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import socket
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
+
+from ....support.errors import UsageError
+from ....support.keeper import family, kept
+from ....support.stalls import excused
+from ..contract import Address, Unschedulable
+from ..leases import Database, in_turn
+from ..protocols import DRIVERS, known_servers
+from ..redis.resp import OK, RedisClient, ReplyError, encode
+from ..turns import free_number, turn
+from .throwaway import redis_server
+from .urls import ServerUrl, address_text
+
+_ANSWERING = 30.0  # seconds
+_CLEAR_SERVER = encode("FLUSHALL"), encode("SCRIPT", "FLUSH"), encode("FUNCTION", "FLUSH")
+
+
+class _Target:
+    """The database that a URL names."""
+
+    def __init__(self, url: str) -> None:
+        """Raises UsageError."""
+        self.parts = parts = ServerUrl.of(url, ("redis", "unix"), "redis://localhost:6379/0")
+        self.address: Address = parts.path
+        number = parts.options.get("db", "")
+        if parts.scheme != "unix":
+            self.address = (parts.host or "localhost", parts.port or 6379)
+            number = number or parts.path.strip("/")
+        if number and not number.isdecimal():
+            raise UsageError("the database in the URL of Redis has to be a number")
+        self.database = Database(self.address, str(int(number or 0)))
+        self._client: RedisClient | None = None
+
+    def connect(self) -> RedisClient:
+        """Raises OSError and ReplyError."""
+        client = RedisClient(self.address)
+        client.link.settimeout(_ANSWERING)
+        try:
+            if self.parts.password:
+                client.call("AUTH", *filter(None, (self.parts.user, self.parts.password)))
+            client.call("SELECT", self.database.name)
+        except BaseException:
+            client.close()
+            raise
+        return client
+
+    def aliases(self) -> set[Address]:
+        """The addresses by which a driver may dial it."""
+        if isinstance(self.address, str):
+            return {self.address}
+        host, port = self.address
+        resolved = {str(found[4][0]) for found in socket.getaddrinfo(host, port)}
+        return {(name, port) for name in (host, *resolved)}
+
+    def clear(self, *commands: bytes) -> None:
+        """Run commands, of which the first must succeed. Raises Unschedulable."""
+        with excused():
+            for client in (self._client, None):  # A fork finds the connection closed.
+                try:
+                    self._client = used = client or self.connect()
+                    used.link.sendall(b"".join(commands))
+                    answers = [used.receive() for _ in commands]
+                    if answers[0] == OK:
+                        return
+                    problem = self.problem(answers[0][1:].decode().strip())
+                except (OSError, ReplyError) as error:
+                    problem = self.problem(error)
+                if self._client is not None:
+                    self._client.close()
+        raise Unschedulable(f"it gets no empty database from {problem}")
+
+    def problem(self, error: object) -> str:
+        """The words for an error."""
+        return f"Redis at {address_text(self.address)}: {getattr(error, 'strerror', '') or error}"
+
+
+class ThrowawayRedis:
+    """See `Provider`. Scripts and channels belong to a server, so each run has a whole one."""
+
+    def __init__(self) -> None:
+        """Raises UsageError."""
+        self.url = kept(redis_server)
+        self._named = _Target(self.url)
+        self._servers: dict[int, _Target] = {}
+        self._last_server = 0
+        self._lent: dict[tuple[int, object], Address] = {}
+        known_servers[self._named.address] = DRIVERS["redis"]
+
+    def serves(self, asked: Database) -> bool:
+        """See `Provider`."""
+        return asked.address == self._named.address
+
+    @contextmanager
+    def lend(self, asked: Database, run: object) -> Iterator[Database]:
+        """See `Provider`."""
+        borrower = os.getpid(), run
+        if borrower in self._lent:
+            yield Database(self._lent[borrower], asked.name)
+            return
+        with free_number(f"{family().folder.name} Redis", self._last_server) as number:
+            self._last_server = number
+            server = self._server(number)
+            server.clear(*_CLEAR_SERVER)
+            self._lent[borrower] = server.address
+            try:
+                yield Database(server.address, asked.name)
+            finally:
+                del self._lent[borrower]
+
+    def _server(self, number: int) -> _Target:
+        if number not in self._servers:
+            try:
+                with excused():
+                    url = kept(redis_server, self._named.parts.password, key=number)
+            except UsageError as error:
+                raise Unschedulable(f"it gets no Redis: {error}") from None
+            self._servers[number] = _Target(url)
+        return self._servers[number]
+
+    @contextmanager
+    def in_place(self) -> Iterator[None]:
+        """See `Provider`."""
+        self._named.clear(*_CLEAR_SERVER)
+        yield
+
+
+class NamedRedis:
+    """See `Provider`. Only the named database is ours, so the runs take turns."""
+
+    def __init__(self, url: str) -> None:
+        """Raises UsageError."""
+        self.url = url
+        self._named = _Target(url)
+        kept(claimed, url)
+        self._aliases = self._named.aliases()
+        known_servers.update(dict.fromkeys(self._aliases, DRIVERS["redis"]))
+
+    def serves(self, asked: Database) -> bool:
+        """See `Provider`."""
+        return asked.address in self._aliases and asked.name == self._named.database.name
+
+    @contextmanager
+    def lend(self, asked: Database, run: object) -> Iterator[Database]:
+        """See `Provider`."""
+        with in_turn(asked):
+            self._named.clear(encode("FLUSHDB"))
+            yield asked
+
+    def in_place(self) -> AbstractContextManager[Database]:
+        """See `Provider`."""
+        return self.lend(self._named.database, None)
+
+
+@contextmanager
+def claimed(url: str) -> Iterator[None]:
+    """Take an empty database for the commands of this user and machine. Raises UsageError.
+
+    A claim is a subscription, so it is no key and ends with its process. The last command to
+    leave empties the database.
+    """
+    target = _Target(url)
+    prefix = f"quorate:claim:{target.database.name}:"
+    channel = prefix + hashlib.sha256(f"{socket.gethostname()} {os.getuid()}".encode()).hexdigest()
+    where = f"database {target.database.name} of Redis at {address_text(target.address)}"
+    try:
+        with turn(channel), closing(target.connect()) as client, ExitStack() as on_failure:
+            holder = on_failure.enter_context(closing(target.connect()))
+            holder.call("SUBSCRIBE", channel)
+            refusal = ""
+            if len(client.call("PUBSUB", "CHANNELS", f"{prefix}*")) > 1:
+                refusal = "is in use by Quorate on another machine or account: name another"
+            elif client.call("PUBSUB", "NUMSUB", channel)[1] == 1 and client.call("DBSIZE"):
+                refusal = "has keys, and Quorate empties only what it has filled: name an empty one"
+            if refusal:
+                holder.call("UNSUBSCRIBE")
+                raise UsageError(f"{where} {refusal}")
+            on_failure.pop_all()
+    except (OSError, ReplyError) as error:
+        raise UsageError(f"cannot use {target.problem(error)}") from None
+    try:
+        yield
+    finally:
+        with suppress(OSError), turn(channel), closing(holder):  # The server may be gone.
+            holder.call("UNSUBSCRIBE")
+            if not holder.call("PUBSUB", "NUMSUB", channel)[1]:
+                holder.call("FLUSHDB")
