@@ -37,6 +37,8 @@ class Provider(Protocol):
 providers: list[Provider] = []
 reset_in_place: list[Provider] = []
 """Those whose URL an unscheduled session may use. No relay leads it to a copy."""
+partly_provided: set[Address] = set()
+"""Named servers whose other databases no run may touch."""
 _setup_bans = 0
 
 

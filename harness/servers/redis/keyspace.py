@@ -13,7 +13,7 @@ from random import Random
 from ....support.omissions import OmissionKind
 from ...outside import note_omission
 from ..contract import Address, Request, RunClock, Unschedulable
-from ..leases import Database, leased, providers
+from ..leases import Database, leased, partly_provided, provider_of
 from . import resp, scripts
 from .expiry import Deadlines
 from .resp import RedisClient, ReplyError, Word
@@ -104,12 +104,12 @@ class Keyspace:
         if number in self.numbers:
             return self.numbers[number]
         asked = Database(self.named_address, str(number))
-        if asked not in providers and any(known.address == asked.address for known in providers):
+        if asked.address in partly_provided and provider_of(asked) is None:
             raise Unschedulable(
                 f"it uses database {number} of Redis, which redis_url() has not given to it; "
                 "call redis_url() for each database"
             )
-        given = self._held.enter_context(leased(asked))
+        given = self._held.enter_context(leased(asked, self))
         if not self.numbers:
             self._connect(given.address)
         self.monitor.call("SELECT", given.name)
@@ -240,7 +240,7 @@ class Keyspace:
         """Leave real times in the databases that the program keeps, and give all back."""
         with self._held, suppress(OSError, ReplyError):
             for number, deadlines in self._deadlines.items():
-                if Database(self.named_address, str(number)) not in providers:
+                if provider_of(Database(self.named_address, str(number))) is None:
                     deadlines.restore(self._real_now() - self.now)
             for number, key, group in self._groups:
                 self.evaluate(number, scripts.ONE_COMMAND, "restore deliveries", key, group)

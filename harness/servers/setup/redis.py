@@ -12,9 +12,10 @@ from ....support.errors import UsageError
 from ....support.keeper import family, kept
 from ....support.stalls import excused
 from ..contract import Address, Unschedulable
-from ..leases import Database, in_turn
-from ..protocols import DRIVERS, known_servers
+from ..leases import Database, in_turn, partly_provided
+from ..protocols import known_servers
 from ..redis.resp import OK, RedisClient, ReplyError, encode
+from ..redis.server import RedisServer
 from ..turns import free_number, turn
 from .throwaway import redis_server
 from .urls import ServerUrl, address_text
@@ -83,7 +84,7 @@ class _Target:
 
 
 class ThrowawayRedis:
-    """See `Provider`. Scripts and channels belong to a server, so each run has a whole one."""
+    """See `Provider`. Each run has a whole server, with all its databases and settings."""
 
     def __init__(self) -> None:
         """Raises UsageError."""
@@ -92,7 +93,7 @@ class ThrowawayRedis:
         self._servers: dict[int, _Target] = {}
         self._last_server = 0
         self._lent: dict[tuple[int, object], Address] = {}
-        known_servers[self._named.address] = DRIVERS["redis"]
+        known_servers[self._named.address] = RedisServer
 
     def serves(self, asked: Database) -> bool:
         """See `Provider`."""
@@ -108,7 +109,7 @@ class ThrowawayRedis:
         with free_number(f"{family().folder.name} Redis", self._last_server) as number:
             self._last_server = number
             server = self._server(number)
-            server.clear(*_CLEAR_SERVER)
+            server.clear(encode("FLUSHALL"))  # The relay keeps a run's scripts itself.
             self._lent[borrower] = server.address
             try:
                 yield Database(server.address, asked.name)
@@ -141,7 +142,8 @@ class NamedRedis:
         self._named = _Target(url)
         kept(claimed, url)
         self._aliases = self._named.aliases()
-        known_servers.update(dict.fromkeys(self._aliases, DRIVERS["redis"]))
+        partly_provided.update(self._aliases)
+        known_servers.update(dict.fromkeys(self._aliases, RedisServer))
 
     def serves(self, asked: Database) -> bool:
         """See `Provider`."""
