@@ -19,6 +19,7 @@ from ....support.stalls import excused
 from ..contract import Unschedulable
 from ..leases import Database
 from ..postgres.backend import Backend, ServerError
+from ..postgres.clock.schema import control_schema, own_schemas
 from ..postgres.server import PostgresServer
 from ..protocols import known_servers
 from ..turns import free_number, turn
@@ -66,10 +67,12 @@ class PostgresProvider:
                     cluster.create(self._name, "template0")
                 schema.apply(url, lambda: cluster.connect(self._name))
                 with self._blaming_server():
-                    draft = saved.with_suffix(".new")
-                    draft.write_bytes(pickle.dumps(self._freeze()))
-                    draft.rename(saved)
-        self._plan = pickle.loads(saved.read_bytes())
+                    facts = self._freeze()
+                draft = saved.with_suffix(".new")
+                draft.write_bytes(facts)
+                draft.rename(saved)
+        self._plan, stored_sql = pickle.loads(saved.read_bytes())
+        own_schemas[self._name] = stored_sql()
         known_servers[cluster.address] = PostgresServer
 
     @contextmanager
@@ -79,11 +82,12 @@ class PostgresProvider:
         except FAILURES as error:
             raise UsageError(f"cannot set up {self._cluster.problem(error)}") from None
 
-    def _freeze(self) -> ResetPlan | None:
-        """Make the template. Without a plan, each run gets a new copy."""
+    def _freeze(self) -> bytes:
+        """Make the template, and pickle its facts. Without a plan, each run gets a new copy."""
         plan = None
         with closing(self._cluster.connect(self._name, **SETTINGS)) as backend:
             disconnect(backend, "datname = current_database()")
+            stored_sql = control_schema(backend)
             with suppress(ServerError, NeedsCopy):
                 made = ResetPlan(backend)
                 made.prepare(backend)
@@ -92,7 +96,7 @@ class PostgresProvider:
         with closing(self._cluster.connect()) as admin:
             disconnect(admin, f"datname = '{self._name}'")
         self._cluster.create(self._template, self._name)
-        return plan
+        return pickle.dumps((plan, stored_sql))
 
     def serves(self, asked: Database) -> bool:
         """See `Provider`. The name is random, so it is enough however the host is spelt."""

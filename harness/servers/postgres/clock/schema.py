@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import Enum
-from functools import lru_cache
+from functools import lru_cache, partial
 
 from .....support.omissions import Omission, OmissionKind
 from ...leases import Database
@@ -197,8 +197,8 @@ own_schemas: dict[str, Schema] = {}
 _kept_schemas: dict[Database, tuple[str, Schema]] = {}
 
 
-def control_schema(backend: Backend, name: str) -> None:
-    """Put stand-ins into the template of a database, which Quorate must have created."""
+def control_schema(backend: Backend) -> partial[Schema]:
+    """Put stand-ins into a template that Quorate has created. The result can be pickled."""
     definitions = catalog.definitions(backend)
     rules = Rewriting(is_ours=True, shadowed=_shadowed(definitions))
     controlled = set()
@@ -208,7 +208,7 @@ def control_schema(backend: Backend, name: str) -> None:
                 backend.query(f"SET LOCAL check_function_bodies = off; {sql}")
                 controlled.add(definition)
     dated = catalog.dated_columns(backend)
-    own_schemas[name] = Schema(definitions, is_ours=True, controlled=controlled, dated=dated)
+    return partial(Schema, definitions, is_ours=True, controlled=controlled, dated=dated)
 
 
 def kept_schema(backend: Backend) -> Schema:
