@@ -28,8 +28,8 @@ from ...harness.nodes.events import NodeSystem
 from ...harness.nodes.options import NodeOptions
 from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.sources import class_file, own_names
-from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
+from ...language.base.sources import class_file
+from ...language.declare.declarations import ParameterDeclaration
 from ...language.declare.flaws import manifest_beside, with_flaws
 from ...language.declare.members import node_class_of
 from ...language.declare.temporal import refined_claims
@@ -55,10 +55,11 @@ from .manifest import (
     describes_a_model,
     load,
 )
-from .notebooks import names_another_spec, require_present_classes
+from .notebooks import require_present_classes
 from .objects import held, module_of, name_of
 from .packages import installed
 from .projects import project_of
+from .properties import PropertyInfo, listed_properties, module_beside, properties_in, property_info
 from .remote import RemoteAdapter
 
 _WITNESSES = (PropertyKind.SOMETIMES.value, PropertyKind.SOMETIMES_STEP.value)
@@ -77,15 +78,6 @@ class Parameter:
     default: Any
     at_least: int | None = None
     at_most: int | None = None
-
-
-@dataclass(frozen=True)
-class PropertyInfo:
-    """A property: its kind (`always`, `sometimes`, ..., `refinement`) and what it says."""
-
-    name: str
-    kind: str
-    text: str
 
 
 @dataclass(frozen=True)
@@ -136,10 +128,10 @@ class Model:
         found = {}
         for owner in reversed(self.spec.__mro__):
             for name, function in vars(owner).items():
-                if (info := _property(name, function)) is not None:
+                if (info := property_info(name, function)) is not None:
                     found[name] = info
         for name, function in {**self.outside, **refined_claims(self.spec)}.items():
-            info = _property(name, function)
+            info = property_info(name, function)
             if info is None:
                 raise ManifestError(f"{name}: {function!r} is not decorated as a property")
             found[name] = info
@@ -369,7 +361,7 @@ class Model:
         """Return that object's module and attribute name."""
         if self.nearest is not None and name in entries:
             place, attribute = loading.split(entries[name])
-            place = _beside(self.nearest, place, *CODE_PACKAGES)
+            place = module_beside(self.nearest, place, *CODE_PACKAGES)
         elif ":" in name:
             place, attribute = loading.split(name)
         else:
@@ -544,7 +536,7 @@ def spec_place(manifest: Manifest) -> str:
     if manifest.extends:
         return spec_place(_base_of(manifest))
     place, name = loading.split(manifest.spec)
-    return f"{_beside(manifest, place, 'models')}:{name}"
+    return f"{module_beside(manifest, place, 'models')}:{name}"
 
 
 def extended(model: Model) -> list[Manifest]:
@@ -593,7 +585,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     inherited = {} if lists else _inherited(spec)
     if manifest.extends:
         inherited = dict(from_manifest(_base_of(manifest)).outside)
-    model = Model(name, spec, manifest, inherited | _outside(manifest))
+    model = Model(name, spec, manifest, inherited | listed_properties(manifest))
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
             if named not in model.properties:
@@ -624,18 +616,7 @@ def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
     if manifest is not None:
         return _described(text, spec, manifest)
     # Without a manifest, the property functions that the spec's module defines or imports.
-    return Model(text, spec, None, {**_inherited(spec), **_properties_in(module, spec)})
-
-
-def _properties_in(module: ModuleType, spec: type) -> dict[str, Callable[..., Any]]:
-    """Find the property functions that a spec's module defines or imports."""
-    found: dict[str, Callable[..., Any]] = {}
-    for key, value in own_names(module).items():
-        is_property = isinstance(value, FunctionType) and _property(key, value) is not None
-        if is_property and not names_another_spec(subject_of(value), spec):
-            given = given_name(value) if value.__module__ == module.__name__ else None
-            found[given or key] = value
-    return found
+    return Model(text, spec, None, {**_inherited(spec), **properties_in(module, spec)})
 
 
 def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
@@ -691,63 +672,6 @@ def _known_flaws(manifest: Manifest, spec: type[Spec]) -> None:
                 raise ManifestError(f"{manifest.path}: [{key}]: {error}")
 
 
-def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
-    """Collect the properties of the modules `invariants`, and those listed one by one."""
-    where = f"{manifest.path}: [model]"
-    every = _invariants(manifest)
-    found = dict(every)
-    for word in manifest.without:
-        named = {name for name, claim in every.items() if word == name or _is_about(claim, word)}
-        if not named:
-            hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
-            raise ManifestError(f"{where} without: {unknown('property', word, every, hint)}")
-        found = {name: claim for name, claim in found.items() if name not in named}
-    for entry in manifest.properties:
-        place, name = loading.split(entry.target)
-        module = loading.load_module(_beside(manifest, place, "invariants"))
-        found[entry.name] = loading.member(module, name, "property")
-    return found
-
-
-def _invariants(manifest: Manifest) -> dict[str, Callable[..., Any]]:
-    """Collect the properties of the modules that a manifest lists under `invariants`."""
-    where = f"{manifest.path}: [model] invariants"
-    found: dict[str, Callable[..., Any]] = {}
-    for place in manifest.invariants:
-        source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
-        module = loading.load_module(_beside(manifest, source, "invariants"))
-        claims = {key: value for key, value in vars(module).items() if _property(key, value)}
-        if subject:
-            claims = {key: claim for key, claim in claims.items() if _is_about(claim, subject)}
-        if not claims:
-            raise ManifestError(f"{where}: {place!r} has no properties")
-        for key, claim in claims.items():
-            name = given_name(claim) or key
-            if found.setdefault(name, claim) is not claim:
-                raise ManifestError(f"{where}: two properties are called {name!r}")
-    return found
-
-
-def _is_about(function: Callable[..., Any], word: str) -> bool:
-    """True if the word is the name of a property's subject, or another name in its module."""
-    kind = getattr(sys.modules.get(function.__module__), word, None)
-    subject = subject_of(function)
-    return subject == word or (isinstance(kind, type) and subject == kind.__name__)
-
-
-def _beside(manifest: Manifest, place: str, *packages: str) -> str:
-    """Resolve a module of a manifest: a file beside it; for built-in ones, in `packages` first."""
-    file = manifest.path.parent / f"{place.replace('.', '/')}.py"
-    if not is_built_in(manifest.path):
-        return str(file) if file.is_file() else place
-    top = place.partition(".")[0]
-    package = next((name for name in packages if (ROOT / name / top).is_dir()), packages[0])
-    shared = ROOT / package / f"{place.replace('.', '/')}.py"
-    if file.is_file() and not shared.is_file():
-        return f"quorate.models.{manifest.path.resolve().parent.name}.{place}"
-    return f"quorate.{package}.{place}"
-
-
 def _parameter(attribute: Any) -> Parameter:
     kind: str | tuple[str, ...]
     annotation = attribute.annotation
@@ -770,15 +694,6 @@ def _parameter(attribute: Any) -> Parameter:
         at_least=value.at_least,
         at_most=value.at_most,
     )
-
-
-def _property(name: str, function: Any) -> PropertyInfo | None:
-    mark = mark_of(function)
-    if mark is None or mark.role not in ("property", "refinement"):
-        return None
-    kind = mark.kind.value if isinstance(mark.kind, PropertyKind) else "refinement"
-    text = " ".join((function.__doc__ or "").split("\n\n")[0].split())
-    return PropertyInfo(name, kind, text.removeprefix(f"{name}: "))
 
 
 __all__ = ["DEADLOCK", "Model", "Parameter", "PropertyInfo", "find", "from_manifest", "manifests"]

@@ -39,7 +39,7 @@ class RemoteAdapter:
         """Start the process. Modules in `folder` take precedence over installed ones."""
         path = os.pathsep.join(filter(None, (str(folder), os.environ.get("PYTHONPATH"))))
         self._process = SupervisedProcess(
-            [sys.executable, "-m", "quorate.api.catalog.remote_server", model, name],
+            [sys.executable, "-m", "quorate.api.remote_server", model, name],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env={**os.environ, "PYTHONPATH": path},

@@ -15,7 +15,7 @@ import pytest
 from quorate.api.catalog import registry, remote
 from quorate.api.catalog.built_in import CORPUS
 from quorate.api.catalog.remote import RemoteAdapter, RemoteAdapterError
-from quorate.api.catalog.remote_server import _AdapterServer, serve
+from quorate.api.remote_server import _AdapterServer, serve
 from quorate.api.running.instances import build
 from quorate.api.running.replay import load
 from quorate.checkers.code.conformance import conform

@@ -1,4 +1,4 @@
-"""The other end of `remote`: run as a module with MODEL and NAME, it serves that adapter."""
+"""The other end of `catalog.remote`: run with MODEL and NAME, it serves that adapter."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ import pickle
 import sys
 from typing import Any, BinaryIO
 
-from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
-from ...harness.user_errors import error_line, raised_by_code
-from ...support.errors import UsageError
-from .registry import find
-from .remote import RemoteAdapterError
+from ..harness.adapter import Adapter, NondeterministicStep, StepRefused
+from ..harness.user_errors import error_line, raised_by_code
+from ..support.errors import UsageError
+from .catalog.registry import find
+from .catalog.remote import RemoteAdapterError
 
 _OFFERED = ("begin", "effects", "violates", "hidden", "quiet", "tears")
 """Optional methods of a session."""
