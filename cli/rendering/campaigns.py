@@ -95,6 +95,9 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
         yield Text(f"\n{steps_heading(trace)}", style="dim")
         yield partial(sketch, trace, fails=True)
     yield ""
+    for limit in limits_among(report.omissions):
+        if limit.kind in (OmissionKind.KEPT_DATABASE, OmissionKind.SERVER_VALUE):
+            yield f"not controlled: {limit}"
     if again := report.replayed(result.groups.index(group)):
         yield to_copy("replay:", again)
     hidden = "every state, and the figures"

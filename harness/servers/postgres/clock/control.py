@@ -15,7 +15,7 @@ from .schema import Column, Reach, Schema, kept_schema, own_schemas
 from .stand_ins import TICKS, TIME, Rewriting, rewritten
 from .usage import SEEDED
 
-_TICKING = 0.001  # the seconds of a statement in which clock_timestamp() may count microseconds
+_TICKS = 1000  # the microseconds that a statement takes if it calls clock_timestamp()
 _STALE = 0.1  # seconds by which clock_timestamp() may lag without a doubt
 
 
@@ -130,11 +130,12 @@ class SessionClock:
         if not calls:
             return []
         clock.is_timed |= bool(reach.calls - SEEDED)
-        settings = [f"SET {TIME} = '{began:.6f} {date:.6f}'"]
+        ticks = _TICKS if "clock_timestamp" in reach.calls else 0
+        settings = [f"SET {TIME} = '{began:.6f} {date:.6f} {date + ticks / 1e6:.6f}'"]
         if "clock_timestamp" in calls:
-            clock.now += _TICKING
-            settings.append(f"SET {TICKS} = 0")
-        if "clock_timestamp" in reach.calls:
+            settings.append(f"SET {TICKS} = {ticks}")
+        if ticks:
+            clock.now += ticks / 1e6
             self._stale_at = clock.now + _STALE
         if calls & SEEDED and not self._has_own_seed:
             settings.append(f"SET seed = {clock.entropy.random()}")

@@ -175,9 +175,13 @@ class Schema:
 
 
 def _omission(column: Column, usage: Usage) -> Omission | None:
-    """A doubt if a statement decides by a column, and a limit if it may bring it into the run."""
-    is_shuffled = column.source is Source.CHANCE and column.name in usage.ordered
-    if is_shuffled or (column.name in usage.compared and column.source is not Source.SEQUENCE):
+    """A doubt if the run may decide by a column, and a limit if it only stores its values."""
+    deciding = {
+        Source.CLOCK: usage.compared | usage.fetched,
+        Source.INITIAL_ROWS: usage.compared,
+        Source.CHANCE: usage.compared | usage.ordered,
+    }
+    if column.name in deciding.get(column.source, ()):
         return column.doubt
     verb = "select" if column.source is Source.INITIAL_ROWS else "insert"
     return OmissionKind.SERVER_VALUE.of(str(column)) if verb in usage.names else None

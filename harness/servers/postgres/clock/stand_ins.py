@@ -16,16 +16,17 @@ from ..sql import Edit, edited
 from .tokens import Phrase, body, phrases
 
 TIME = "quorate.time"
-"""The setting with the dates of the transaction and of the statement, in seconds."""
+"""The setting with the start of the transaction, and the start and the end of the statement."""
 TICKS = "quorate.ticks"
-"""The setting that counts a statement's calls of `clock_timestamp()`."""
+"""The setting with the microseconds by which `clock_timestamp()` may still advance."""
 
 _SETTING = f"current_setting('{TIME}', true)"
 _SECONDS = f"NULLIF(split_part({_SETTING}, ' ', {{}}), '')::float8"
 _TRANSACTION = f"to_timestamp({_SECONDS.format(1)})"
 _STATEMENT = f"to_timestamp({_SECONDS.format(2)})"
-_COUNT = f"concat('0', current_setting('{TICKS}', true))::int8 + 1"
-_TICKING = f"{_STATEMENT} + set_config('{TICKS}', ({_COUNT})::text, true)::int8 * interval '1 us'"
+_COUNT = f"GREATEST(concat('0', current_setting('{TICKS}', true))::int - 1, 0)"
+_LEFT = f"set_config('{TICKS}', {_COUNT}::text, false)::int * interval '1 us'"
+_TICKING = f"to_timestamp({_SECONDS.format(3)}) - {_LEFT}"
 _DIGITS = "md5(random()::text || random()::text)"
 _UUID = f"overlay(overlay({_DIGITS} PLACING '4' FROM 13) PLACING '8' FROM 17)"
 UUID_FUNCTIONS = frozenset({"gen_random_uuid", "uuid_generate_v4", "uuidv4"})

@@ -38,6 +38,7 @@ class Usage:
 
     names: set[str] = field(default_factory=set)
     compared: set[str] = field(default_factory=set)
+    fetched: set[str] = field(default_factory=set)
     ordered: set[str] = field(default_factory=set)
     assigned: set[str] = field(default_factory=set)
     readings: set[tuple[str, str]] = field(default_factory=set)
@@ -91,6 +92,8 @@ def _read_phrase(phrase: Phrase, usage: Usage) -> None:
     if reads_clock and usage.ends_transaction:
         usage.deciding.add("the time after the end of a transaction within one request")
     usage.ends_transaction |= is_statement and phrase.text(1) in _ENDING and "to" not in names
+    if phrase.clause in ("select", "returning"):
+        usage.fetched.update(names)
     if phrase.clause == "order":
         usage.ordered.update(names)
     if phrase.clause in ("set", "insert"):
