@@ -93,7 +93,7 @@ class Adapter:
 """
 MANIFEST = """
 model = { name = "lease", spec = "design:Lease", title = "A lease" }
-instances = [{ name = "one" }]
+instances = [{ name = "one", parameters = {} }]
 implementations = [{ name = "service", adapter = "service:Adapter" }]
 """
 MARKED = """
@@ -155,6 +155,7 @@ def marker(run, _, status):
 def test_a_wrong_lease_fails_again_later_and_a_right_one_passes(postgres, tmp_path, commands, flaw):
     files = {
         "schema.sql": "CREATE TABLE lease (until timestamptz DEFAULT now())",
+        "pyproject.toml": 'tool.quorate.manifests = ["."]',
         "design.py": SPEC,
         "service.py": CODE,
         "manifest.toml": MANIFEST,
