@@ -486,6 +486,8 @@ def _living_tasks(_: Scheduler, loop: Any = None) -> set[Any]:
 def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **options: Any) -> Any:  # noqa: A002
     if (scheduler := here.scheduler) is None or cls is SimulatedSocket:
         return super(socket.socket, cls).__new__(cls)
+    if cls.__module__ == "ssl":
+        scheduler.escape("it uses a real socket for TLS; connect without TLS in the test")
     if cls is not socket.socket:
         scheduler.escape(f"it uses a real socket, as {cls.__name__} extends `socket.socket`")
     if options.get("fileno", (*args, None, None)[1]) is not None:

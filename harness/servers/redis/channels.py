@@ -63,6 +63,7 @@ class Subscriptions:
     def _in_server(self, name: bytes) -> bytes:
         if not name.startswith(_EVENTS):
             return self._prefix + name
+        self._keyspace.inherit_events()
         return _NUMBER.sub(lambda found: b"%d" % self._keyspace.lease(int(found[0])), name, 1)
 
     def _in_program(self, name: bytes) -> bytes:

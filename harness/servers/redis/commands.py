@@ -15,7 +15,6 @@ _FAMILIES = frozenset(
     ["ACL", "CLIENT", "CLUSTER", "CONFIG", "FUNCTION", "LATENCY", "MEMORY", "MODULE", "OBJECT"]
 ) | {"PUBSUB", "SCRIPT", "SLOWLOG", "XGROUP", "XINFO"}
 _WITH_PASSWORDS = "AUTH", "HELLO", "ACL", "CONFIG", "MIGRATE", "SENTINEL"
-_EXPIRY_UNITS = b"EX", b"PX", b"EXAT", b"PXAT"
 _TLS_HANDSHAKE = b"\x16\x03"
 _SHOWN_CHARACTERS = 48
 _SHOWN_WORDS = 12
@@ -59,9 +58,8 @@ class Command(Request):
         """Fill in the outcome."""
         answer = resp.decode(frame)
         self.has_failed = isinstance(answer, resp.ReplyError)
-        is_lease = self.name == "SET" and any(self.option(unit, 3) for unit in _EXPIRY_UNITS)
-        self.is_contended = answer is None and (is_lease or self.name == "EXEC")
         if self.name == "EXEC" and answer is None:
+            self.is_contended = True
             self.outcome = "aborted: a watched key has changed"
         elif not self.name.startswith(_WITH_PASSWORDS):
             self.outcome = _shown(answer)

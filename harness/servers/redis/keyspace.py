@@ -8,7 +8,6 @@ import os
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
-from random import Random
 
 from ....support.omissions import OmissionKind
 from ...outside import note_omission
@@ -18,6 +17,7 @@ from . import resp, scripts
 from .expiry import Deadlines
 from .resp import RedisClient, ReplyError, Word
 
+_EVENTS = "notify-keyspace-events"
 _OLDEST = 7  # It has brought PEXPIRETIME.
 
 
@@ -80,10 +80,9 @@ class Keyspace:
         """For each subscriber to keyspace events, a way to discard those that are on their way."""
         self._deadlines: dict[int, Deadlines] = {}
         self._groups: set[tuple[int, bytes, bytes]] = set()
-        self._loaded: set[bytes] = set()
+        self._digests: dict[bytes, bytes] = {}
         self._is_flushed = False
         self._started = 0
-        self._chance: Random | None = None
         self._held = ExitStack()
 
     @property
@@ -148,24 +147,19 @@ class Keyspace:
         return _descriptions[key]
 
     def load(self, script: bytes) -> bytes:
-        """Load a script with the translation, and return the digest. Raises ReplyError."""
-        text, digest = scripts.wrapped(script)
-        if digest not in self._loaded:
-            if self.monitor.call("SCRIPT", "EXISTS", digest) != [1]:
-                self.monitor.call("SCRIPT", "LOAD", text)
-            self._loaded.add(digest)
-        return digest
+        """Load a translation, and return its digest. Raises ReplyError."""
+        if script not in self._digests:
+            self._digests[script] = self.monitor.call("SCRIPT", "LOAD", script)
+        return self._digests[script]
 
-    def context(self, number: int, *, draws: bool = True) -> str:
-        """The last argument of a translated script."""
-        if draws and self._chance is None:
-            self._chance = Random(self.clock.entropy.getrandbits(64))
+    def context(self, number: int, *, draws: bool) -> str:
+        """The last argument of a translated script. Only one that `draws` uses up chance."""
         run = {
             "now": self.now,
             "elapsed": self._microseconds // 1000,
             "micros": self._microseconds % 1000,
             "started": self._started,
-            "seed": self._chance.getrandbits(31) if draws and self._chance else 0,
+            "seed": self.clock.entropy.getrandbits(31) if draws else 0,
             "prefix": self.prefix,
             "databases": [*self.numbers.values(), self.numbers[number]],
         }
@@ -177,6 +171,10 @@ class Keyspace:
         context = self.context(number, draws=False)
         self.monitor.link.sendall(resp.encode("EVALSHA", self.load(script), 0, *arguments, context))
         return self.monitor.receive()
+
+    def handle(self, number: int, handler: bytes, *arguments: Word) -> bytes:
+        """Call a handler as `evaluate` does."""
+        return self.evaluate(number, scripts.translations()[handler], handler, *arguments)
 
     def unwrap(self, frame: bytes, number: int, request: Request) -> bytes | None:
         """Act on the notes of a translated script, and return its own reply if it has one."""
@@ -190,6 +188,8 @@ class Keyspace:
                     self._groups.add((number, key, group))
                 case [b"published"]:
                     request.commits = True
+                case [b"contended"]:
+                    request.is_contended = True
                 case [b"flushed"]:
                     self._is_flushed = True
                 case [b"uncontrolled", what]:
@@ -234,7 +234,14 @@ class Keyspace:
 
     def events(self) -> bytes:
         """The kinds of keyspace event that the server sends."""
-        return bytes(self.monitor.call("CONFIG", "GET", "notify-keyspace-events")[1])
+        return bytes(self.monitor.call("CONFIG", "GET", _EVENTS)[1])
+
+    def inherit_events(self) -> None:
+        """Turn on the events for which the program has asked before the run."""
+        if self.address != self.named_address:
+            with self.dial(self.named_address) as client:
+                _, events = client.call("CONFIG", "GET", _EVENTS)
+            self.monitor.call("CONFIG", "SET", _EVENTS, events + self.events())
 
     def end(self) -> None:
         """Leave real times in the databases that the program keeps, and give all back."""
@@ -243,4 +250,4 @@ class Keyspace:
                 if provider_of(Database(self.named_address, str(number))) is None:
                     deadlines.restore(self._real_now() - self.now)
             for number, key, group in self._groups:
-                self.evaluate(number, scripts.ONE_COMMAND, "restore deliveries", key, group)
+                self.handle(number, b"restore_deliveries", key, group)

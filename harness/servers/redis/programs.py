@@ -13,6 +13,8 @@ from .resp import ReplyError
 
 _libraries = defaultdict[Address, dict[bytes, tuple[bytes, list[bytes]]]](dict)
 """The code and functions of each library. They outlast a run, since a program may load once."""
+_last_read: dict[tuple[Address, bytes], bytes] = {}
+"""The code of each library that was loaded outside the runs."""
 
 
 class StoredPrograms:
@@ -22,6 +24,7 @@ class StoredPrograms:
         self._keyspace = keyspace
         self._known = _libraries[keyspace.named_address]
         self._since_flush: set[bytes] | None = None
+        self._has_read = False
         self._loaded: set[bytes] = set()
         self._deleted: set[bytes] = set()
 
@@ -72,7 +75,7 @@ class StoredPrograms:
         return None if is_flushed else scripts.text_of(digest)
 
     def _load_script(self, text: bytes) -> bytes:
-        self._keyspace.load(text)
+        self._keyspace.load(scripts.wrapped(text))
         digest = scripts.remember(text)
         if self._since_flush is not None:
             self._since_flush.add(digest)
@@ -92,20 +95,25 @@ class StoredPrograms:
 
     def _learn(self, name: bytes, code: bytes) -> None:
         number = next(iter(self._keyspace.numbers))
-        _, functions = resp.decode(self._keyspace.evaluate(number, scripts.of_library(code)))
+        script = scripts.wrapped(scripts.of_library(code))
+        _, functions = resp.decode(self._keyspace.evaluate(number, script))
         if isinstance(functions, ReplyError):
             raise functions
         self._known[name] = code, functions
 
     def _read_libraries(self) -> None:
-        with self._keyspace.dial(self._keyspace.named_address) as client:
+        if self._has_read:
+            return
+        address = self._keyspace.named_address
+        with self._keyspace.dial(address) as client:
             for _, name, *_, code in client.call("FUNCTION", "LIST", "WITHCODE"):
-                if name not in self._known:
+                if _last_read.get((address, name)) != code and name not in self._loaded:
                     self._learn(name, code)
+                    _last_read[address, name] = code
+        self._has_read = True
 
     def _library_with(self, function: bytes) -> bytes:
-        if not any(function in functions for _, functions in self._known.values()):
-            self._read_libraries()
+        self._read_libraries()
         for name, (code, functions) in self._known.items():
             if function in functions and name not in self._deleted:
                 return code

@@ -65,15 +65,27 @@ def elements(frame: bytes) -> list[bytes]:
 
 def decode(frame: bytes) -> Any:
     """Bytes, a number, None, a list or a `ReplyError`. A map is a flat list, as in version 2."""
-    line, _, rest = frame.partition(b"\r\n")
-    if line in (b"_", b"$-1", b"*-1"):
-        return None
-    if line[0] in _AGGREGATES:
-        return [decode(element) for element in elements(frame)]
-    data = rest[:-2] if line[0] in _STRINGS else line[1:]
-    if line[0] in b"-!":
-        return ReplyError(data.decode(errors="replace"))
-    return int(data) if line.startswith(b":") else data
+    return _decode(frame, 0)[0]
+
+
+def _decode(frame: bytes, at: int) -> tuple[Any, int]:
+    kind = frame[at]
+    end = frame.index(b"\r\n", at) + 2
+    data = frame[at + 1 : end - 2]
+    if kind in b"_" or (data == b"-1" and kind in b"$*"):
+        return None, end
+    if kind in _AGGREGATES:
+        values = []
+        for _ in range(int(data) * (2 if kind == _MAP else 1)):
+            value, end = _decode(frame, end)
+            values.append(value)
+        return values, end
+    if kind in _STRINGS:
+        data = frame[end : end + int(data)]
+        end += len(data) + 2
+    if kind in b"-!":
+        return ReplyError(data.decode(errors="replace")), end
+    return int(data) if kind in b":" else data, end
 
 
 def checked(frame: bytes) -> Any:

@@ -1,4 +1,4 @@
-"""Wraps the program's Lua in `translation.lua`, and finds the text that belongs to a digest."""
+"""Builds translations from the parts in `lua/`, and finds the text that belongs to a digest."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from typing import Any
 
 from .expiry import SHIFT
 
-ONE_COMMAND = b"return redis.pcall(unpack(ARGV))"
 UNCONTROLLED = (
     *("HRANDFIELD", "ZRANDMEMBER", "OBJECT IDLETIME", "OBJECT FREQ", "XINFO CONSUMERS"),
     *("HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT", "HGETEX", "HSETEX", "MSETEX"),
@@ -20,6 +19,8 @@ UNCONTROLLED = (
 )
 """The commands that depend on real time, chance or other workers, and are not translated."""
 
+_HANDLERS = "expiry", "streams", "order", "sharing"
+_ONE_COMMAND = b"return {notes, handlers[ARGV[1]:lower()](ARGV)}"
 _LIBRARY = b"""local functions = {} \
 function redis.register_function(name, callback) \
 if type(name) == 'table' then name, callback = name.function_name, name.callback end \
@@ -33,15 +34,20 @@ _NEARBY = 3  # references from a local variable
 _texts: dict[bytes, bytes | None] = {}
 
 
-@cache
-def _translation() -> bytes:
-    return Path(__file__).with_name("translation.lua").read_bytes()
+def _joined(*parts: str) -> bytes:
+    folder = Path(__file__).with_name("lua")
+    texts = [(folder / f"{part}.lua").read_bytes() for part in ("common", *parts)]
+    return b"local SHIFT = %d\n%b" % (SHIFT, b"".join(texts))
 
 
 @cache
-def translated_commands() -> frozenset[bytes]:
-    """The names that have a handler, in lower case."""
-    return frozenset(re.findall(rb"handlers\.(\w+)", _translation()))
+def translations() -> dict[bytes, bytes]:
+    """For each handler's name, a script that takes the words of the command as its arguments.
+
+    It has only one part, since Lua builds all its functions anew in each call.
+    """
+    texts = [_joined(part) + _ONE_COMMAND for part in _HANDLERS]
+    return {name: text for text in texts for name in re.findall(rb"handlers\.(\w+)", text)}
 
 
 def digest(script: bytes) -> bytes:
@@ -50,8 +56,8 @@ def digest(script: bytes) -> bytes:
 
 
 @lru_cache(maxsize=256)
-def wrapped(script: bytes) -> tuple[bytes, bytes]:
-    """The script that the server gets, and its digest. Lines keep their numbers."""
+def wrapped(script: bytes) -> bytes:
+    """The translation of a script of the program. Lines keep their numbers."""
     shebang = b""
     if script.startswith(b"#!"):
         shebang, newline, script = script.partition(b"\n")
@@ -59,11 +65,10 @@ def wrapped(script: bytes) -> tuple[bytes, bytes]:
     uncontrolled = ", ".join(f"['{name}'] = true" for name in UNCONTROLLED)
     lines = [
         b"%blocal function program(redis, server) %b" % (shebang, script),
-        f"end local SHIFT, UNCONTROLLED = {SHIFT}, {{{uncontrolled}}}".encode(),
-        _translation(),
+        f"end local UNCONTROLLED = {{{uncontrolled}}}".encode(),
+        _joined(*_HANDLERS, "view"),
     ]
-    text = b"\n".join(lines)
-    return text, digest(text)
+    return b"\n".join(lines)
 
 
 def of_library(code: bytes) -> bytes:

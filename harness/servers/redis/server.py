@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
+from ....support.omissions import OmissionKind
 from ..contract import Address, Request, RunClock, Unschedulable
 from . import resp, scripts
 from .channels import Subscriptions
@@ -47,14 +48,11 @@ class RedisServer:
 
 
 @contextmanager
-def _with_permissions() -> Iterator[None]:
+def _own_commands() -> Iterator[None]:
     try:
         yield
     except ReplyError as error:
-        raise Unschedulable(
-            f"its Redis refuses a command that Quorate needs ({error}); "
-            "give it a user who may run all commands"
-        ) from None
+        raise Unschedulable(f"its Redis refuses a command that Quorate needs: {error}") from None
 
 
 class RedisSession:
@@ -122,7 +120,7 @@ class RedisSession:
         assert isinstance(request, Command)
         if self._address is None:
             self._dial()
-        with _with_permissions():
+        with _own_commands():
             reply = self._run(request) if self._id else self._greet(request)
         if reply is not None:
             self._answer(request, reply)
@@ -228,6 +226,8 @@ class RedisSession:
     def _answer(self, command: Command, reply: bytes) -> None:
         self._output += reply
         command.note_answer(reply)
+        if reply.startswith(b"-NOPERM") and self._id:  # The translation may be the cause.
+            command.omissions += (OmissionKind.UNCONTROLLED_SERVER.of("the user's permissions"),)
         if command.name in _GREETINGS and command.name.startswith("CLIENT"):
             command.has_failed = False  # Drivers try these on servers that lack them.
         if command.has_failed or self._queued is not None:
@@ -285,7 +285,7 @@ class RedisSession:
     def advance(self) -> bytes:
         """See `ServerSession`."""
         if self._blocked or self._subscriptions:
-            with _with_permissions():
+            with _own_commands():
                 self._catch_up()
         output = bytes(self._output)
         self._output.clear()

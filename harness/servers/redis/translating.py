@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
 from ....support.omissions import OmissionKind
+from ..contract import Unschedulable
 from . import resp, scripts
 from .commands import Command
 from .keyspace import Keyspace, refusal
@@ -17,6 +19,7 @@ from .resp import ReplyError
 _HARMLESS_ADMINISTRATION = "CONFIG GET", "CLIENT LIST", "CLIENT NO-EVICT"
 _REFUSED = "SWAPDB", "MIGRATE", "RESET", "CLIENT REPLY", "CLIENT TRACKING"
 _SETS = "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP"
+_CHANCE = re.compile(rb"rand|spop", re.IGNORECASE)
 _MOST_WORDS = 3000  # for the stack of Lua
 
 
@@ -100,7 +103,9 @@ class Translator:
                 return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
             if name.startswith("FCALL"):
                 rest.append(called)
-            return self._in_lua(self._programs.script(command), [keys, *rest], command, request)
+            script = self._programs.script(command)
+            rest.append(self._context(script))
+            return self._in_lua(scripts.wrapped(script), [keys, *rest], command, request)
         except ReplyError as error:
             return _answered(error.frame)
 
@@ -116,11 +121,11 @@ class Translator:
             case "XREADGROUP", _:  # It may block, which it cannot in Lua.
                 adopt = partial(self._adopt_deliveries, self.number, command, request)
                 return Translation(command.payload, adopt)
-        if words[0].lower() not in scripts.translated_commands():
+        if (script := scripts.translations().get(words[0].lower())) is None:
             return None
         if len(words) > _MOST_WORDS:
-            raise refusal(f"{command.name} with more than {_MOST_WORDS} arguments")
-        return self._in_lua(scripts.ONE_COMMAND, [b"0", *words], command, request)
+            raise Unschedulable(f"it gives {command.name} over {_MOST_WORDS} arguments; use fewer")
+        return self._in_lua(script, [b"0", *words, self._context(words[0])], command, request)
 
     def _with_database(self, command: Command) -> Translation | None:
         index = command.option(b"DB", 3) if command.name == "COPY" else -1
@@ -135,6 +140,9 @@ class Translator:
             self.number = number
         return Translation(frame)
 
+    def _context(self, text: bytes) -> bytes:
+        return self._keyspace.context(self.number, draws=bool(_CHANCE.search(text))).encode()
+
     def _in_lua(
         self, script: bytes, arguments: list[bytes], command: Command, request: Command
     ) -> Translation:
@@ -148,15 +156,13 @@ class Translator:
             return _in_version_3(command.name, reply or b"_\r\n")
 
         verb = "EVALSHA_RO" if command.name.endswith("_RO") else "EVALSHA"
-        frame = resp.encode(verb, keyspace.load(script), *arguments, keyspace.context(number))
-        return Translation(frame, finish)
+        return Translation(resp.encode(verb, keyspace.load(script), *arguments), finish)
 
     def _adopt_deliveries(
         self, number: int, command: Command, request: Command, reply: bytes
     ) -> bytes:
         if resp.elements(reply):
-            words = b"adopt deliveries", *command.words[1:]
-            notes = self._keyspace.evaluate(number, scripts.ONE_COMMAND, *words)
+            notes = self._keyspace.handle(number, b"adopt_deliveries", *command.words[1:])
             self._keyspace.unwrap(notes, number, request)
         return reply
 

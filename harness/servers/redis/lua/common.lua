@@ -1,0 +1,42 @@
+-- Begins each translation. A handler runs a command with the run's time, chance and channels.
+-- The same handlers serve plain commands and scripts. scripts.py joins the parts, and defines SHIFT.
+-- The reply is {notes for keyspace.py, the reply for the client}.
+
+local run = cjson.decode(table.remove(ARGV))
+local call, try = redis.call, redis.pcall
+local notes = {}
+local handlers = {}
+math.randomseed(run.seed)
+
+local function note(...) notes[#notes + 1] = {...} end
+local function pass(words) return try(unpack(words)) end
+local function digits(number) return string.format('%.0f', number) end
+local function failed(reply) return type(reply) == 'table' and reply.err end
+
+-- Words that are no integers, or absurdly large, are left for the server to judge.
+local function integer(word)
+  local number = word and word:match('^-?%d+$') and tonumber(word)
+  return number and math.abs(number) < SHIFT and number
+end
+
+local function option(words, name, first, step)
+  for at = first, #words - 1, step or 1 do
+    if words[at]:lower() == name then return at + 1 end
+  end
+end
+
+local function position(name) return tonumber(redis.sha1hex(name):sub(1, 12), 16) + 1 end
+
+-- Sorts a flat list of rows by their first cells, and keeps those between two positions.
+local function ordered(cells, width, from, to)
+  if failed(cells) then return cells end
+  local rows, result = {}, {}
+  for at = 1, #cells, width do rows[#rows + 1] = {position(cells[at]), at} end
+  table.sort(rows, function(left, right) return left[1] < right[1] end)
+  for _, row in ipairs(rows) do
+    if row[1] >= (from or 0) and row[1] < (to or math.huge) then
+      for at = row[2], row[2] + width - 1 do result[#result + 1] = cells[at] end
+    end
+  end
+  return result
+end

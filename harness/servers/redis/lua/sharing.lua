@@ -1,0 +1,30 @@
+-- Channels and databases, of which the server also has those of others.
+
+function handlers.publish(words)
+  words[2] = words[2] and run.prefix .. words[2]
+  local receivers = pass(words)
+  if not failed(receivers) and receivers > 0 then note('published') end
+  return receivers
+end
+
+handlers.spublish = handlers.publish
+
+function handlers.pubsub(words)
+  if #words == 2 and words[2]:lower():match('channels$') then words[3] = '*' end
+  for at = 3, #words do words[at] = run.prefix .. words[at] end
+  local reply = pass(words)
+  if #words < 3 then return reply end
+  for at, cell in ipairs(reply) do
+    if type(cell) == 'string' then reply[at] = cell:sub(#run.prefix + 1) end
+  end
+  return words[2]:lower():match('channels$') and ordered(reply, 1) or reply
+end
+
+function handlers.flushall()
+  note('flushed')
+  for _, number in ipairs(run.databases) do -- The selected one is the last.
+    call('select', number)
+    call('flushdb')
+  end
+  return {ok = 'OK'}
+end

@@ -1,0 +1,109 @@
+-- Streams. The server takes no time of delivery that is in the future, and tells only the time
+-- since. So a virtual millisecond is stored as a second of the past, and real time is rounded away.
+
+local SCALE = 1000
+local REAL = 1.5e12 -- A later time of delivery is the server's own.
+local DAY = 86400000
+
+local function stamp(idle) return math.max(DAY + run.elapsed - idle, 0) * SCALE end
+local function idle_since(delivery) return math.floor((stamp(0) - delivery) / SCALE + 0.5) end
+
+local function real_now()
+  local time = call('time')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+
+local function least_idle(word)
+  local idle = integer(word)
+  if not idle or idle <= 0 then return word end
+  return digits(real_now() - stamp(idle) - SCALE / 2)
+end
+
+local function restamp(key, group, changed)
+  local now = real_now()
+  for _, entry in ipairs(try('xpending', key, group, '-', '+', '1000000000')) do
+    local id, consumer, idle = unpack(entry)
+    local delivery = changed(now - idle)
+    if delivery and call('xrange', key, id, id)[1] then -- A claim drops a deleted entry.
+      call('xclaim', key, group, consumer, 0, id, 'time', digits(delivery), 'justid')
+    end
+  end
+end
+
+local function adopt_deliveries(key, group)
+  note('group', key, group)
+  if stamp(0) > REAL then note('uncontrolled', 'idle times after 16 days') end
+  restamp(key, group, function(delivery)
+    if delivery > REAL and delivery < run.started - SCALE then
+      note('uncontrolled', 'an entry that was delivered before the run')
+    end
+    return delivery > REAL and stamp(0)
+  end)
+end
+
+function handlers.adopt_deliveries(words)
+  local group = words[option(words, 'group', 2)]
+  local first = option(words, 'streams', 5)
+  for at = first, (first + #words) / 2 do adopt_deliveries(words[at], group) end
+end
+
+function handlers.restore_deliveries(words)
+  restamp(words[2], words[3], function(delivery)
+    return delivery < REAL and real_now() - idle_since(delivery)
+  end)
+end
+
+function handlers.xreadgroup(words)
+  local reply = pass(words)
+  if not failed(reply) then handlers.adopt_deliveries(words) end
+  return reply
+end
+
+function handlers.xpending(words)
+  if #words < 6 then return pass(words) end
+  adopt_deliveries(words[2], words[3])
+  if words[4]:lower() == 'idle' then words[5] = least_idle(words[5]) end
+  local now = real_now()
+  local entries = pass(words)
+  for _, entry in ipairs(entries) do entry[3] = math.max(idle_since(now - entry[3]), 0) end
+  return entries
+end
+
+function handlers.xautoclaim(words)
+  if #words < 6 then return pass(words) end
+  adopt_deliveries(words[2], words[3])
+  words[5] = least_idle(words[5])
+  local reply = pass(words)
+  adopt_deliveries(words[2], words[3])
+  return reply
+end
+
+function handlers.xclaim(words)
+  for at = 7, #words - 1 do
+    local name = words[at]:lower()
+    local amount = integer(words[at + 1])
+    if amount and (name == 'idle' or name == 'time') then
+      words[at] = 'time'
+      words[at + 1] = digits(stamp(math.max(name == 'idle' and amount or run.now - amount, 0)))
+    end
+  end
+  return handlers.xautoclaim(words)
+end
+
+function handlers.xadd(words)
+  local at = option(words, '*', 3)
+  for before = 3, (at or 0) - 2 do -- After an explicit id, a star is data.
+    local previous = before > 3 and words[before - 1]:lower()
+    local is_bound = ({maxlen = 1, minid = 1, limit = 1, ['='] = 1, ['~'] = 1})[previous]
+    if words[before]:match('^%d') and not is_bound then return pass(words) end
+  end
+  if not at then return pass(words) end
+  local date = digits(run.now)
+  local facts = try('xinfo', 'stream', words[2])
+  if not failed(facts) then
+    local last = facts[option(facts, 'last-generated-id', 1, 2)]:match('%d+')
+    if tonumber(last) > run.now then date = last end
+  end
+  words[at - 1] = date .. '-*'
+  return pass(words)
+end

@@ -1,0 +1,59 @@
+-- Runs the user's `program` with a `redis.call` that goes through the handlers.
+
+local version = 2
+local shapes = {smembers = 'set', sinter = 'set', sdiff = 'set', sunion = 'set', spop = 'set',
+  hgetall = 'map', xreadgroup = 'pairs'}
+
+local function in_version_3(reply, shape)
+  if not shape or type(reply) ~= 'table' or reply.err then return reply or nil end
+  local cells = {}
+  for at = 1, #reply, shape == 'map' and 2 or 1 do
+    if shape == 'pairs' then
+      cells[reply[at][1]] = reply[at][2]
+    else
+      cells[reply[at]] = shape == 'set' or reply[at + 1]
+    end
+  end
+  return {[shape == 'set' and 'set' or 'map'] = cells}
+end
+
+local view = setmetatable({}, {__index = redis})
+
+function view.setresp(wanted)
+  redis.setresp(wanted)
+  version = tonumber(wanted)
+end
+
+function view.pcall(...)
+  local words = {...}
+  for at = 1, math.max(select('#', ...), 1) do
+    if type(words[at]) == 'number' then words[at] = string.format('%.17g', words[at]) end
+    if type(words[at]) ~= 'string' then return try(...) end
+  end
+  local name = words[1]:lower()
+  if name == 'select' or name == 'move' or name == 'swapdb'
+    or (name == 'copy' and option(words, 'db', 4)) then
+    note('refused', name:upper() .. ' in a script')
+    error('refused')
+  end
+  for _, title in ipairs({name:upper(), (name .. ' ' .. (words[2] or '')):upper()}) do
+    if UNCONTROLLED[title] then note('uncontrolled', title) end
+  end
+  if not handlers[name] then return try(...) end
+  if version == 2 then return handlers[name](words) end
+  redis.setresp(2)
+  local reply = handlers[name](words)
+  redis.setresp(3)
+  return in_version_3(reply, shapes[name])
+end
+
+function view.call(...)
+  local reply = view.pcall(...)
+  if failed(reply) then error(reply) end
+  return reply
+end
+
+local _, reply = xpcall(
+  function() return program(view, view) end,
+  function(problem) return {err = failed(problem) or 'ERR ' .. tostring(problem)} end)
+return {notes, reply}

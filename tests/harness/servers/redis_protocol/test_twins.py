@@ -1,0 +1,113 @@
+"""The relay against plain connections to a real server."""
+
+import itertools
+import time
+from contextlib import ExitStack
+from random import Random
+from urllib.parse import urlsplit
+
+import pytest
+
+from quorate.harness.servers.redis import resp
+from quorate.tests.depth import by_depth, sample
+from quorate.tests.harness.servers.fixtures import scheduled
+
+pytestmark = pytest.mark.usefixtures("intercepted")
+
+TICK = 1000  # seconds, so that real time is rounded away
+COMMANDS = """
+set K 1|set K 1 ex S|set K 2 nx px M|set K 3 exat AT get|set K 4 xx pxat PAT|set K 5 keepttl
+setex K S 6|psetex K M 7|getex K ex S|getex K pxat PAT|getex K persist|persist K|getset K 8
+expire K S|expire K S gt|pexpire K M lt|expireat K AT nx|pexpireat K PAT xx|expire K -1
+ttl K|pttl K|ttl K|pttl K|expiretime K|pexpiretime K|get K|incr K|del K|rename K K|copy K K replace
+set K 1 ex 0|set K 1 ex S px M|set K 1 ex S keepttl|expire K soon|setex K -1 1|ttl|nonsense K
+sadd K m|smembers K|spop K|spop K 2|srandmember K -2|sunion K K|sscan K 0|keys a|dbsize
+hset K f 1|hgetall K|hvals K|xadd K 1-* * *|xpending K g - + 1|publish K 1|expire K 0 gt
+"""
+SCRIPTS = "return redis.pcall(unpack(ARGV))", "redis.setresp(3) return redis.pcall(unpack(ARGV))"
+
+
+def connect(url, version=2):
+    parts = urlsplit(url)
+    client = resp.RedisClient((parts.hostname, parts.port))
+    client.call("HELLO", version, "AUTH", "default", parts.password)
+    return client
+
+
+def ask(client, *words):
+    client.link.sendall(resp.encode(*words))
+    return client.receive()
+
+
+def play(client, seed, wait):
+    """The frames that answer some commands, each plain, in MULTI or in Lua."""
+    chance = Random(seed)
+    client.call("FLUSHDB")
+    answers = []
+    for turn in range(1, 100):
+        if chance.random() < 0.3:
+            wait(100 * TICK)
+        now = int(time.time())
+        left = (100 * chance.randrange(4) + turn) * TICK  # No two deadlines are equal.
+        values = {"S": left, "M": left * 1000, "AT": now + left, "PAT": (now + left) * 1000}
+        form = chance.choice(COMMANDS.strip().replace("\n", "|").split("|")).split()
+        words = [chance.choice("ab") if word == "K" else values.get(word, word) for word in form]
+        match chance.choice(["plain", "multi", *SCRIPTS]):
+            case "plain":
+                answer = ask(client, *words)
+            case "multi":
+                answers += [ask(client, "MULTI"), ask(client, *words)]
+                answer = ask(client, "EXEC").removeprefix(b"*1\r\n")
+            case script:
+                answer = ask(client, "EVAL", script, 0, *words)
+        if answer.startswith(b":") and (number := resp.decode(answer)) > TICK / 2:
+            seconds = number / 1000 if form[0].startswith("p") else number
+            answer = round((seconds - now if form[0].endswith("time") else seconds) / TICK)
+        answers.append((form, answer))
+    client.call("FLUSHDB")
+    return answers
+
+
+@pytest.mark.parametrize("seed", range(by_depth(12, 300)))
+def test_virtual_time_is_like_bringing_deadlines_forward(redis_server, redis_database, seed):
+    version = 2 + seed % 2
+
+    def bring_forward(seconds):
+        for key in plain.call("KEYS", "*"):
+            if (deadline := plain.call("PEXPIRETIME", key)) > 0:
+                plain.call("PEXPIREAT", key, deadline - seconds * 1000)
+
+    def relayed():
+        with connect(redis_database, version) as client:
+            return play(client, seed, time.sleep)
+
+    with connect(redis_server, version) as plain:
+        assert scheduled(relayed) == play(plain, seed, bring_forward)
+
+
+CLIENTS = [
+    "watch a|multi|incr a|exec",
+    "set a 5 nx ex 9000|expire a 8000 gt|del a",
+    "multi|blpop a 0|set a 1 ex 9000|exec",
+    "watch a|multi|discard|get a",
+    "sadd a 1|spop a|smembers a",
+]
+
+
+@pytest.mark.parametrize("pair", sample(itertools.combinations_with_replacement(CLIENTS, 2), 2))
+def test_two_clients_in_every_order(redis_server, redis_database, pair):
+    scripts = [script.split("|") for script in pair]
+    turns = [0] * len(scripts[0]) + [1] * len(scripts[1])
+    orders = sorted(set(itertools.permutations(turns)))
+
+    def answers(url):
+        found = []
+        with ExitStack() as stack:
+            clients = [stack.enter_context(connect(url)) for _ in pair]
+            for order in orders:
+                commands = [iter(script) for script in scripts]
+                found += [ask(clients[turn], *next(commands[turn]).split()) for turn in order]
+                found += [ask(clients[0], "GET", "a"), ask(clients[0], "DEL", "a")]
+        return found
+
+    assert scheduled(lambda: answers(redis_database)) == answers(redis_server)
