@@ -145,6 +145,12 @@ def _figure(name: str, process: int | None = None) -> int:
     return 0
 
 
+def parent_and_title(process: int) -> tuple[int, str]:
+    """The parent and the command line of a process, or nothing. Needs `can_trace_processes`."""
+    fields = _read(_PROC / f"{process}/stat").rpartition(")")[2].split()
+    return int(fields[1]) if fields else 0, _read(_PROC / f"{process}/cmdline")
+
+
 def open_sockets(process: int) -> Iterator[int]:
     """The inodes of the sockets of a process. Like `tcp_sockets`, needs `can_trace_processes`."""
     with suppress(OSError), os.scandir(_PROC / f"{process}/fd") as entries:

@@ -533,6 +533,12 @@ class OmissionKind(Enum):
         "rows and sequences that earlier runs have left in the database {}",
         "let Quorate create and reset the database, with `postgres_url(schema=...)`",
     )
+    SERVER_TIMING = (
+        _DOUBT,
+        "PostgreSQL did not follow the schedule in {}",
+        "let postgres_url() start the server, and keep timeouts and sleeps out of its functions",
+    )
+    """A wait in PostgreSQL was not controlled, so a run may be unlike production, or not repeat."""
     SERVER_VALUE = (
         _LIMIT,
         "values of a server that differ from run to run: {}",
@@ -704,6 +710,6 @@ class Omission:
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
 TURNING_FAILURES = frozenset(
-    {OmissionKind.KEPT_SCHEMA, OmissionKind.DATED_ROWS, OmissionKind.UNCONTROLLED_SERVER}
+    {OmissionKind.KEPT_SCHEMA, OmissionKind.DATED_ROWS, OmissionKind.UNCONTROLLED_SERVER, OmissionKind.SERVER_TIMING}
 )
 """The doubts that remain beside a failure, since they may be its cause."""

@@ -61,6 +61,7 @@ class Backend:
         """The messages with which the server has accepted the login."""
         self.key = b""
         """The process and the secret that a request to cancel must name."""
+        self.is_exchanging = False
         self.is_resetting = False
         """True if the answer to its last DISCARD ALL has not been read."""
         self.timeouts: dict[str, int] = {}
@@ -137,10 +138,12 @@ class Backend:
 
     def exchange(self, request: bytes) -> list[bytes]:
         """Send a request, and return all that comes before the server is ready again."""
+        self.is_exchanging = True
         self.send(request)
         found = []
         while not (response := self.receive()).startswith(b"Z"):
             found.append(response)
+        self.is_exchanging = False
         return found
 
     def query(self, sql: str) -> list[list[str]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 VERSION = 3 << 16
 CANCEL_REQUEST = 80877102
@@ -42,10 +42,10 @@ def aside(sql: str) -> bytes:
     )
 
 
-def error(severity: str, code: str, text: str, **more: str) -> bytes:
-    """An ErrorResponse. `more` are further fields by their letters."""
-    fields = {"S": severity, "V": severity, "C": code, "M": text} | more
-    listed = "".join(f"{letter}{value}\0" for letter, value in fields.items() if value)
+def error(severity: str, code: str, text: str) -> bytes:
+    """An ErrorResponse."""
+    fields = {"S": severity, "V": severity, "C": code, "M": text}
+    listed = "".join(f"{letter}{value}\0" for letter, value in fields.items())
     return message(b"E", encoded(listed) + b"\0")
 
 
@@ -81,6 +81,12 @@ def values(body: bytes, start: int = 0) -> Iterator[bytes | None]:
         at += 4
         yield None if size < 0 else body[at : at + size]
         at += max(size, 0)
+
+
+def data_row(cells: Sequence[bytes | None]) -> bytes:
+    """The DataRow that has these `values`."""
+    sized = (b"\xff" * 4 if cell is None else len(cell).to_bytes(4) + cell for cell in cells)
+    return message(b"D", len(cells).to_bytes(2) + b"".join(sized))
 
 
 def error_fields(response: bytes, codec: str = "utf-8") -> dict[str, str]:

@@ -11,10 +11,9 @@ import os
 import signal
 import socket
 import struct
-import sys
 from contextlib import suppress
 
-import psutil
+from ....support import system
 
 _paused: dict[int, tuple[int, int]] = {}
 """For each process, a pipe whose closing has the kernel resume it, even if we are killed."""
@@ -22,26 +21,25 @@ _paused: dict[int, tuple[int, int]] = {}
 
 def can_pause(pid: int, link: socket.socket) -> bool:
     """True if we may signal a process, and it is provably the backend behind our socket."""
-    if sys.platform != "linux" or pid <= 1:
+    if pid <= 1 or not system.can_trace_processes():
         return False
     try:
         os.kill(pid, 0)
-        process = psutil.Process(pid)
-        title = " ".join(process.cmdline())
+        parent, title = system.parent_and_title(pid)
         if link.family == socket.AF_UNIX:
             credentials = link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
-            is_peer: bool = 0 < struct.unpack("3i", credentials)[0] == process.ppid()
+            is_peer: bool = 0 < struct.unpack("3i", credentials)[0] == parent
         else:
             host, port = link.getsockname()[:2]
             is_peer = f" {host}({port})" in title
-    except (OSError, psutil.Error):
+    except OSError:
         return False
     return is_peer and title.startswith("postgres: ")
 
 
 def pause(pid: int) -> None:
     """Stop a backend for which `can_pause` holds. It runs no further instruction of its own."""
-    if sys.platform == "linux" and pid not in _paused:
+    if pid not in _paused:
         _paused[pid] = os.pipe()
         with suppress(ProcessLookupError):
             for end in _paused[pid]:

@@ -2,16 +2,31 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import codecs
+from dataclasses import dataclass, field
+from functools import cache
 
+from ....support.omissions import OmissionKind
 from ..contract import Request
-from . import messages
-from .messages import HEADER
+from . import display, messages, sql
+from .messages import HEADER, decoded, encoded, message
+from .queries import Query, query_of
 
 _LAST = b"QSHFcfpX"
 """The messages after which a client waits, or is gone."""
 _EXECUTING = frozenset(b"QEFc")
 _ENCRYPTION = messages.TLS_REQUEST, messages.GSS_REQUEST
+_UNNOTICED = "begin", "start", "deallocate"
+_CODECS = {"SJIS": "cp932", "KOI8R": "koi8-r", "KOI8U": "koi8-u"}
+
+
+@dataclass(slots=True)
+class Prepared:
+    """A query with the counted types of its parameters, and the RowDescription of its result."""
+
+    query: Query = field(default_factory=lambda: query_of(""))
+    types: bytes = b""
+    description: bytes = b""
 
 
 @dataclass(eq=False, repr=False)
@@ -19,25 +34,57 @@ class Statement(Request):
     """A round trip. `kinds` has the letter of each message; the first of a connection has none."""
 
     kinds: bytes = b""
-    sql: bytes = b""
+    prepared: Prepared = field(default_factory=Prepared)
     bound: bytes = b""
     """The end of the Bind message, from the formats of the parameters on."""
+    codec: str = "utf-8"
+
+    @property
+    def query(self) -> Query:
+        """The text as the program has written it."""
+        return self.prepared.query
+
+    @property
+    def sql(self) -> bytes:
+        """The text in UTF-8."""
+        return encoded(self.query.text)
 
     @property
     def text(self) -> str:
         """See `Request`."""
-        return " ".join(self.sql.decode(errors="replace").split())
+        if self.kinds == b"S":
+            return "(end of the pipeline)"
+        if self.kinds.endswith((b"c", b"f")):
+            return "(the data of COPY)"
+        if self.kinds == b"F":
+            return "(a call on a large object)"
+        return display.statement_text(self.query.text, self.bound, self.prepared.types, self.codec)
+
+    def name(self, uncontrolled: str) -> None:
+        """Say that real time has a part in it."""
+        omission = OmissionKind.SERVER_TIMING.of(uncontrolled)
+        if omission not in self.omissions:
+            self.omissions += (omission,)
 
 
 class StatementReader:
     """Follows one client's messages, and its prepared statements."""
 
-    def __init__(self, *, has_started: bool = False) -> None:
+    def __init__(self) -> None:
+        self.has_said_goodbye = False
+        self._codec = "utf-8"
         self._buffer = bytearray()
-        self._has_started = has_started
+        self._has_started = False
         self._batch: list[bytes] = []
-        self._prepared: dict[bytes, bytes] = {}
-        self._portals: dict[bytes, tuple[bytes, bytes]] = {}
+        self._batch_executes = False
+        self._sync_may_commit = False
+        self._prepared: dict[bytes, Prepared] = {}
+        self._portals: dict[bytes, tuple[Prepared, bytes]] = {}
+
+    def note_parameters(self, responses: bytes) -> None:
+        """Follow the encoding, which the server reports by ParameterStatus."""
+        if rest := responses.partition(b"client_encoding\0")[2]:
+            self._codec = _codec(rest.partition(b"\0")[0].decode())
 
     def read(self, data: bytes) -> list[Statement]:
         """The round trips that some more bytes complete."""
@@ -46,12 +93,15 @@ class StatementReader:
             return self._opening()
         found = []
         for sent in messages.take_messages(self._buffer):
-            if self._batch and self._batch[-1].startswith(b"E") and sent[0] in b"PBQ":
+            if self._batch_executes and sent[0] in b"PBQE":
                 found.append(self._ended_by(messages.FLUSH))  # Others can run within a pipeline.
+            if sent[0] in b"HS" and self._batch and self._batch[-1].startswith(b"d"):
+                continue  # The server ignores these during COPY.
             if sent[0] in _LAST:
                 found.append(self._ended_by(sent))
             else:
                 self._batch.append(sent)
+                self._batch_executes |= sent.startswith(b"E")
         return found
 
     def _opening(self) -> list[Statement]:
@@ -64,19 +114,51 @@ class StatementReader:
 
     def _ended_by(self, last: bytes) -> Statement:
         batch = [*self._batch, last]
-        self._batch = []
         kinds = bytes([sent[0] for sent in batch])
-        statement = Statement(b"".join(batch), not _EXECUTING.isdisjoint(kinds), kinds=kinds)
+        is_point = not _EXECUTING.isdisjoint(kinds) or (kinds == b"S" and self._sync_may_commit)
+        self._sync_may_commit = last == messages.FLUSH and (self._sync_may_commit or is_point)
+        self._batch = []
+        self._batch_executes = False
+        self.has_said_goodbye = last.startswith(b"X")
+        statement = Statement(b"".join(batch), is_point, kinds=kinds, codec=self._codec)
         for sent in batch:
-            name, _, rest = sent[HEADER:].partition(b"\0")
-            match sent[:1]:
-                case b"Q":
-                    statement.sql = name
-                case b"P":
-                    statement.sql = self._prepared[name] = rest.partition(b"\0")[0]
-                case b"B":
-                    prepared, _, bound = rest.partition(b"\0")
-                    self._portals[name] = self._prepared.get(prepared, b""), bound
-                case b"E":
-                    statement.sql, statement.bound = self._portals.get(name, (b"", b""))
+            if sent[0] in b"QPBDE":
+                self._follow(sent, statement)
+        commands = statement.query.commands
+        if commands and all(command.verb in _UNNOTICED for command in commands):
+            statement.is_point = False
         return statement
+
+    def _follow(self, sent: bytes, statement: Statement) -> None:
+        name, _, rest = sent[HEADER:].partition(b"\0")
+        match sent[:1]:
+            case b"Q":
+                statement.prepared = Prepared(query_of(decoded(name, self._codec)))
+            case b"P":
+                text, _, types = rest.partition(b"\0")
+                statement.prepared = Prepared(query_of(decoded(text, self._codec)), types)
+                self._prepared[name] = statement.prepared
+            case b"B":
+                source, _, statement.bound = rest.partition(b"\0")
+                statement.prepared = self._prepared.get(source) or Prepared()
+                self._portals[name] = statement.prepared, statement.bound
+            case b"D" if name.startswith(b"S") and name[1:] in self._prepared:
+                statement.prepared = self._prepared[name[1:]]
+            case b"E" if name in self._portals:
+                statement.prepared, statement.bound = self._portals[name]
+
+
+def with_edits(sent: bytes, edits: list[sql.Edit], codec: str) -> bytes:
+    """A Query or a Parse message after edits of its text."""
+    start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
+    end = sent.index(0, start)
+    text = sql.edited(decoded(sent[start:end], codec), edits)
+    return message(sent[:1], sent[HEADER:start] + encoded(text, codec) + sent[end:])
+
+
+@cache
+def _codec(encoding: str) -> str:
+    try:
+        return codecs.lookup(_CODECS.get(encoding, encoding.replace("WIN", "cp"))).name
+    except LookupError:
+        return "utf-8"

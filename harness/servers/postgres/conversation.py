@@ -1,0 +1,348 @@
+"""A client's requests on their backend, and the answers that are still owed."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from contextlib import suppress
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
+
+from . import messages, pool, timeouts
+from .backend import Backend, ServerError, rows
+from .clock.control import SessionClock
+from .messages import HEADER, decoded
+from .monitor import Monitor
+from .queries import Trait, query_of, traits_of
+from .statements import Statement, StatementReader, with_edits
+from .transactions import PROBE, PROBE_COLUMN, Transaction, may_hide_writes
+
+if TYPE_CHECKING:
+    from .server import PostgresServer
+
+_ANSWERS = {
+    ord(kind): answers.encode()
+    for kind, answers in {"P": "1", "B": "2", "C": "3", "D": "Tn", "E": "CIs"}.items()
+} | dict.fromkeys(b"QSF", b"Z")
+"""For each message of a client, those of the server that complete its answer."""
+_CANCELLED = "57014"
+_TERMINATED = "57P01"
+_DEADLOCK = "40P01"
+_LOCK_NOT_AVAILABLE = "55P03"
+_CONTENDED = "40001", _DEADLOCK, _LOCK_NOT_AVAILABLE
+_TROUBLE = "53", "57P0", "58"
+"""The classes of SQLSTATE of a server that lacks resources, shuts down, or cannot use its disk."""
+_ENDING = "commit", "end", "rollback", "abort", "prepare"
+
+
+class _Owed(NamedTuple):
+    completed_by: bytes
+    is_hidden: bool
+
+
+class Conversation:
+    """Raises OSError and ServerError if the server is in trouble."""
+
+    def __init__(self, server: PostgresServer, backend: Backend, reader: StatementReader, clock: SessionClock) -> None:
+        self.server = server
+        self.backend = backend
+        self.pid = backend.pid
+        self.output: list[bytes] = []
+        self.statement = Statement(b"")
+        self.traits = frozenset[Trait]()
+        """Those of the statement, and of the functions that it calls."""
+        self.since = server.clock.now
+        """The time at which the statement has begun, or has been answered."""
+        self.timeout = ""
+        """The timeout on whose behalf the statement is being interrupted."""
+        self.has_ended = False
+        self._reader = reader
+        self._clock = clock
+        self._routines: list[frozenset[Trait]] = []
+        self._history: set[Trait] = set()
+        self._transaction = Transaction(server.prepared.setdefault(backend.login, set()))
+        self._transaction_began = math.inf
+        self._owed = deque[_Owed]()
+        self._status = b"I"
+        self._is_synced = True
+        self._is_copying = False
+        self._is_probing = False
+        self._is_finished = True
+        self._skips_to_sync = False
+        self._heard_until = 0
+        self.timeouts = timeouts.Timeouts(backend, self._ask)
+
+    @cached_property
+    def monitor(self) -> Monitor:
+        """The connection that watches this one."""
+        return self.server.monitor(self.backend.login)
+
+    @property
+    def is_waiting(self) -> bool:
+        """True if the server owes an answer."""
+        return bool(self._owed) and not self._is_copying
+
+    @property
+    def is_in_transaction(self) -> bool:
+        """True unless the server's last word was that it is idle."""
+        return self._status != b"I" or not self._is_synced
+
+    @property
+    def would_commit(self) -> bool:
+        """True if the statement that waits needs no further word from the client to commit."""
+        if not self.is_waiting or self._owed[-1].completed_by != b"Z":
+            return False
+        verbs = {command.verb for command in self.statement.query.commands}
+        is_alone = self._status == b"I" and not verbs & {"begin", "start"}
+        return is_alone or bool(verbs & {"commit", "end"})
+
+    @property
+    def _has_failed(self) -> bool:
+        return self._status == b"E" or self._skips_to_sync
+
+    def may_within(self, trait: Trait) -> bool:
+        """True if code that the statement runs within the server may have a trait."""
+        query = self.statement.query
+        found = self.monitor.routine_traits(query.calls, with_triggers=True)
+        if "set_config" in query.calls or any(command.verb == "do" for command in query.commands):
+            found.append(query.traits)
+        return any(trait in traits for traits in found)
+
+    def session_ends(self) -> dict[str, float]:
+        """The virtual times at which timeouts would end the session."""
+        starts = {}
+        if self.is_in_transaction:
+            starts[timeouts.TRANSACTION] = self._transaction_began
+        if self._is_synced:
+            idle = timeouts.IDLE_IN_TRANSACTION if self.is_in_transaction else timeouts.IDLE
+            starts[idle] = self.since
+        return {name: start + self.timeouts.seconds(name) for name, start in starts.items()}
+
+    def accept(self, statement: Statement) -> None:
+        """Get ready to send a request."""
+        self.statement = statement
+        self.since = self.server.clock.now
+        self.traits = frozenset()
+        self._routines = []
+        if not self.is_in_transaction:
+            self._transaction_began = self.since
+        if self._skips_to_sync:
+            statement.outcome = "skipped" if statement.query.text else ""
+        elif statement.is_point:
+            self._foresee(statement)
+        self._transaction.begin(statement, notifies=Trait.NOTIFIES in self.traits)
+
+    def _foresee(self, statement: Statement) -> None:
+        query = statement.query
+        if query.calls:
+            self._routines = self.monitor.routine_traits(query.calls)
+        self.traits = query.traits.union(*self._routines)
+        if Trait.SETS_BY_PARAMETER in self.traits:
+            self.traits |= traits_of(statement.text)
+        self._history |= self.traits
+        if query.sleep_edits:
+            self.monitor.expect_sleep(self.pid)
+        if Trait.SLEEPS in self.traits and (not query.sleep_edits or self.may_within(Trait.SLEEPS)):
+            statement.name("pg_sleep() within a function, or pg_sleep_until()")
+        for assignment in query.timeouts:  # A later statement of the same query may wait.
+            if assignment.name in self.timeouts.values:
+                self.timeouts.values[assignment.name] = assignment.milliseconds
+
+    def send(self) -> None:
+        """Pass on the request that was accepted."""
+        has_failed = self._has_failed
+        batch = messages.take_messages(bytearray(self.statement.payload))
+        payload = b"".join(map(self._relayed, batch))
+        self._is_finished = False
+        self._is_synced &= not self._owed
+        self.output += self._clock.send(self.statement, payload, has_failed=has_failed)
+
+    def _relayed(self, sent: bytes) -> bytes:
+        """Expect the answer to a message, and return what the server gets for it."""
+        codec = self.statement.codec
+        self._expect(sent[:1])
+        match sent[:1]:
+            case b"P":
+                edits = query_of(decoded(sent[HEADER:].split(b"\0", 2)[1], codec)).edits
+            case b"Q":
+                probes = [(end, end, f";{PROBE}") for end in self._probed_ends()]
+                edits = self.statement.query.edits + probes
+            case b"E" if self._probed_ends():
+                self._expect(messages.ASIDE_KINDS, is_hidden=True)
+                return sent + messages.aside(PROBE)
+            case b"c" | b"f":
+                return sent + messages.FLUSH  # The client's Sync is a request of its own.
+            case _:
+                return sent
+        return with_edits(sent, edits, codec) if edits else sent
+
+    def _probed_ends(self) -> list[int]:
+        commands = self.statement.query.commands
+        if self._transaction.has_written and len(commands) == 1:
+            return []
+        calls = bool(self._routines)
+        return [command.end for command in commands if may_hide_writes(command, calls_routine=calls)]
+
+    def _expect(self, kinds: bytes, *, is_hidden: bool = False) -> None:
+        for kind in kinds:
+            self._is_copying &= kind not in b"cf"
+            self._skips_to_sync &= kind not in b"S"
+            if kind in _ANSWERS and not (self._is_copying or self._skips_to_sync):
+                self._owed.append(_Owed(_ANSWERS[kind], is_hidden))
+
+    def receive(self) -> None:
+        """Take the next message of the answer."""
+        response = self.backend.receive()
+        owed = self._owed[0]
+        if response[0] in owed.completed_by:
+            self._owed.popleft()
+        kind = response[:1]
+        self._is_probing |= kind == b"T" and response.startswith(PROBE_COLUMN.encode(), HEADER + 2)
+        if (owed.is_hidden or self._is_probing) and kind not in b"EAS":
+            self._transaction.has_written |= kind == b"D" and response.endswith(b"t")
+            self._is_probing &= kind != b"C"
+            return
+        match kind:
+            case b"D" if Trait.NAMES_TIMEOUT in self.traits:
+                response = self.timeouts.restored(response)
+            case b"Z":
+                self._status = response[HEADER:]
+                self._is_synced = True
+            case b"E":
+                response = self._failed(response)
+            case b"G":
+                self._is_copying = True
+                self._owed = deque([owed])  # The server ignores a Sync from now on.
+            case b"S":
+                self._reader.note_parameters(response)
+        self._transaction.note(response)
+        self.output.append(response)
+
+    def _failed(self, response: bytes) -> bytes:
+        """Follow an error, and return the one that the client gets."""
+        fields = messages.error_fields(response, self.statement.codec)
+        code = fields.get("C", "")
+        severity = fields.get("V", "")
+        has_waited = self in self.server.waits.waiting
+        if self.timeout and code in (_CANCELLED, _TERMINATED):
+            code, text = timeouts.ERRORS[self.timeout]
+            response = messages.error(severity, code, text)
+            self.statement.is_contended |= has_waited and not self.statement.query.sleep_edits
+        elif code == _DEADLOCK and has_waited and not self.timeout:
+            self.statement.name("the victim of a deadlock")
+        elif code == _LOCK_NOT_AVAILABLE and fields.get("R") == "ProcessInterrupts":
+            self.statement.name("a lock_timeout that a function sets")
+        elif code.startswith(_TROUBLE) and fields.get("R") != "exec_stmt_raise":
+            if not (code == _TERMINATED and Trait.SIGNALS in self.server.traits):
+                raise ServerError(response)
+        self.statement.is_contended |= code in _CONTENDED
+        self._is_probing = False
+        while self._owed and self._owed[0].completed_by != b"Z":
+            self._owed.popleft()
+        self._skips_to_sync = not self._owed
+        if severity != "ERROR":
+            self._owed.clear()
+            self.has_ended = True
+            self.backend.await_exit()
+        return response
+
+    def finish(self) -> None:
+        """Note that no answer is owed any more."""
+        if self._is_finished or self.has_ended:
+            return
+        statement = self.statement
+        self._is_finished = True
+        self.timeout = ""
+        self.since = self.server.clock.now
+        self._clock.answered(statement, is_in_transaction=self.is_in_transaction)
+        if Trait.TRIES_LOCK in self.traits and len(self.server.waits.conversations) > 1:
+            statement.is_contended = True
+        if statement.commits:
+            self.server.note_commit(has_defined=self._transaction.has_defined)
+            self._transaction.has_defined = False
+        if not (self._has_failed or self._is_copying) and self._may_have_changed_timeouts():
+            self.timeouts.read(is_in_transaction=self.is_in_transaction)
+
+    def _may_have_changed_timeouts(self) -> bool:
+        if Trait.NAMES_TIMEOUT in self.traits or (
+            self.timeouts.are_used and Trait.RESETS in self.traits
+        ):
+            return True
+        return self.timeouts.are_local and (
+            not self.is_in_transaction
+            or any(command.verb in _ENDING for command in self.statement.query.commands)
+        )
+
+    def _ask(self, *statements: str) -> list[list[str]]:
+        """Run statements of ours between two requests. Within a pipeline a Sync would commit."""
+        ending = messages.SYNC if self._is_synced else messages.FLUSH
+        self.backend.send(b"".join(map(messages.aside, statements)) + ending)
+        missing = len(statements) * len(messages.ASIDE_KINDS) + self._is_synced
+        found = []
+        while missing:
+            response = self.backend.receive()
+            if response.startswith(b"A"):
+                self.output.append(response)
+            found += rows([response])
+            missing -= response[0] in b"123CIZ"
+        return found
+
+    def catch_up(self) -> None:
+        """Fetch the notifications of the commits since the last call."""
+        is_behind = Trait.LISTENS in self._history and self._heard_until < self.server.commits
+        if is_behind and not self.is_in_transaction:
+            self._heard_until = self.server.commits
+            self.listen()
+
+    def listen(self) -> None:
+        """Have an idle backend handle its signals, and take what it says."""
+        if self._owed or self._skips_to_sync or self.has_ended:
+            return
+        try:
+            self._ask(*([] if self._is_synced else [""]))
+        except ServerError as error:
+            self.output.append(self._failed(error.response))
+
+    def interrupt(self, timeout: str) -> None:
+        """Cancel the statement, or end the session if the timeout does so."""
+        self.timeout = timeout
+        action = "terminate" if timeout in timeouts.FATAL else "cancel"
+        self.monitor.query(f"SELECT pg_{action}_backend({self.pid})")
+        while timeout in timeouts.FATAL and not (self.is_waiting or self.has_ended):
+            if (response := self.backend.receive()).startswith(b"E"):
+                self.output.append(self._failed(response))
+
+    def forget(self) -> None:
+        """Free what an idle session holds."""
+        if not self.has_ended:
+            self._ask("SELECT pg_advisory_unlock_all()", "UNLISTEN *", "DISCARD TEMP")
+            self.output.clear()
+
+    def close(self) -> None:
+        """Roll back, free the locks, and keep the backend if it can be made like a new one."""
+        is_kept = False
+        try:
+            with suppress(OSError, ServerError):
+                is_kept = not self.has_ended and self._release()
+        finally:
+            self._owed.clear()
+            self.has_ended = True
+            if not is_kept:
+                self.backend.close()
+
+    def _release(self) -> bool:
+        backend = self.backend
+        if self._owed or not self._is_finished:
+            self.monitor.query(f"SELECT pg_terminate_backend({self.pid})")
+            backend.await_exit()
+            return False
+        if self._skips_to_sync:
+            backend.exchange(messages.SYNC)
+        if self.is_in_transaction:
+            backend.query("ROLLBACK")
+        is_noticed = Trait.HOLDS in self._history or bool(self.server.waits.waiting)
+        if Trait.OUTLASTS_DISCARD in self._history or Trait.CHANGES_LOGINS in self.server.traits:
+            backend.query("DISCARD ALL")
+            return False
+        pool.recycle(backend, waits=is_noticed)
+        return True
