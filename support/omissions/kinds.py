@@ -710,6 +710,11 @@ class Omission:
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
 TURNING_FAILURES = frozenset(
-    {OmissionKind.KEPT_SCHEMA, OmissionKind.DATED_ROWS, OmissionKind.UNCONTROLLED_SERVER, OmissionKind.SERVER_TIMING}
+    {
+        OmissionKind.KEPT_SCHEMA,
+        OmissionKind.DATED_ROWS,
+        OmissionKind.UNCONTROLLED_SERVER,
+        OmissionKind.SERVER_TIMING,
+    }
 )
 """The doubts that remain beside a failure, since they may be its cause."""

@@ -56,6 +56,7 @@ class Backend:
     def __init__(self, login: Login) -> None:
         hide(login.password)
         self.login = login
+        self.tls = tls.asked_for(login.address)
         self.link = dial(login.address)
         self.greeting = b""
         """The messages with which the server has accepted the login."""
@@ -72,7 +73,7 @@ class Backend:
         self._poll = select.poll()
         self._poll.register(self.link, select.POLLIN)
         try:
-            self.link = tls.secured(self.link, login.address)
+            self.link = tls.secured(self.link, login.address, self.tls)
             self.link.setblocking(False)
             self._log_in()
         except BaseException:

@@ -43,7 +43,9 @@ class _Owed(NamedTuple):
 class Conversation:
     """Raises OSError and ServerError if the server is in trouble."""
 
-    def __init__(self, server: PostgresServer, backend: Backend, reader: StatementReader, clock: SessionClock) -> None:
+    def __init__(
+        self, server: PostgresServer, backend: Backend, reader: StatementReader, clock: SessionClock
+    ) -> None:
         self.server = server
         self.backend = backend
         self.pid = backend.pid
@@ -130,7 +132,7 @@ class Conversation:
             statement.outcome = "skipped" if statement.query.text else ""
         elif statement.is_point:
             self._foresee(statement)
-        self._transaction.begin(statement, notifies=Trait.NOTIFIES in self.traits)
+        self._transaction.begin(statement, self.traits)
 
     def _foresee(self, statement: Statement) -> None:
         query = statement.query
@@ -181,7 +183,11 @@ class Conversation:
         if self._transaction.has_written and len(commands) == 1:
             return []
         calls = bool(self._routines)
-        return [command.end for command in commands if may_hide_writes(command, calls_routine=calls)]
+        return [
+            command.end
+            for command in commands
+            if may_hide_writes(command, self.traits, calls_routine=calls)
+        ]
 
     def _expect(self, kinds: bytes, *, is_hidden: bool = False) -> None:
         for kind in kinds:
@@ -224,6 +230,8 @@ class Conversation:
         code = fields.get("C", "")
         severity = fields.get("V", "")
         has_waited = self in self.server.waits.waiting
+        is_signalled = code == _TERMINATED and Trait.SIGNALS in self.server.traits
+        is_asked_for = is_signalled or fields.get("R") == "exec_stmt_raise"
         if self.timeout and code in (_CANCELLED, _TERMINATED):
             code, text = timeouts.ERRORS[self.timeout]
             response = messages.error(severity, code, text)
@@ -232,9 +240,8 @@ class Conversation:
             self.statement.name("the victim of a deadlock")
         elif code == _LOCK_NOT_AVAILABLE and fields.get("R") == "ProcessInterrupts":
             self.statement.name("a lock_timeout that a function sets")
-        elif code.startswith(_TROUBLE) and fields.get("R") != "exec_stmt_raise":
-            if not (code == _TERMINATED and Trait.SIGNALS in self.server.traits):
-                raise ServerError(response)
+        elif code.startswith(_TROUBLE) and not is_asked_for:
+            raise ServerError(response)
         self.statement.is_contended |= code in _CONTENDED
         self._is_probing = False
         while self._owed and self._owed[0].completed_by != b"Z":

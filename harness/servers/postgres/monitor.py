@@ -76,7 +76,7 @@ class Monitor:
         return found[0][0] if found else ""
 
     def holders(self) -> dict[int, list[int]]:
-        """For each waiting process, those that hold its lock, and are not just ahead in the queue."""
+        """For each waiting process, those that hold its lock, without those that queue for it."""
         columns = f"{_TARGET}, coalesce(pid, {PREPARED}), mode, granted"
         locks = self.query(f"SELECT {columns} FROM pg_lock_status() WHERE mode <> 'SIReadLock'")
         held = defaultdict(list)

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 
 from ....support.limits import Deadline
 from ..contract import Unschedulable
-from . import messages
+from . import messages, tls
 from .backend import Backend, Login, ServerError, rows
 
 CAPACITY = 12
@@ -26,7 +26,7 @@ def take(login: Login) -> Backend:
     """A backend in the state of a new one."""
     for backend in [backend for backend in _idle if backend.login == login]:
         _idle.remove(backend)
-        if _is_usable(backend):
+        if tls.suffices(backend.tls, login.address) and _is_usable(backend):
             return backend
         backend.close()
     return _connect(login)

@@ -10,9 +10,9 @@ from functools import lru_cache
 from . import display, sleeps, sql, timeouts
 
 _CALL = re.compile(r'(\binto\s+[\w".]+)|\b(\w++)"?\s*\(')
-_NOT_FUNCTIONS = frozenset(
-    "all and any as cast coalesce conflict count exists from in join max min not now on or over "
-    "select sum using values where".split()
+_BUILT_IN = re.compile(
+    "all|and|any|as|cast|coalesce|conflict|count|exists|from|in|join|max|min|not|now|on|or|over"
+    "|select|sum|using|values|where"
 )
 _CACHED = 10_000  # letters
 
@@ -28,6 +28,8 @@ class Trait(Enum):
     NAMES_LOCK_TIMEOUT = r"\block_timeout"
     TRIES_LOCK = r"\bskip\s+locked\b|\bpg_try_advisory|\block_not_available\b"
     PREPARES = r"\bprepare\s+transaction\b"
+    ELUDES_PROBE = r"\W(commit|rollback|create|alter|drop|grant|revoke|execute)\b"
+    """As a procedure, it may make changes of which no lock is left when it ends."""
     RESETS = r"\b(reset|discard)\s+all\b"
     CATCHES = (
         r"\b(when|or)\s+(others|deadlock_detected|transaction_rollback|lock_not_available"
@@ -55,7 +57,9 @@ def traits_of(text: str) -> frozenset[Trait]:
 
 def calls_in(code: str) -> frozenset[str]:
     """The names in a text of lower case that may be those of the user's functions."""
-    return frozenset(name for _, name in _CALL.findall(code) if name) - _NOT_FUNCTIONS
+    return frozenset(
+        name for _, name in _CALL.findall(code) if name and not _BUILT_IN.fullmatch(name)
+    )
 
 
 @dataclass(frozen=True, eq=False)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Set
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 
@@ -80,7 +79,7 @@ class PostgresServer:
         self._foresee(conversation.traits)
         self.waits.act(conversation, conversation.send)
 
-    def _foresee(self, traits: Set[Trait]) -> None:
+    def _foresee(self, traits: frozenset[Trait]) -> None:
         if Trait.CHANGES_LOGINS in traits:
             pool.close_idle()
         if Trait.PREPARES in traits - self.traits:  # All databases share the identifiers.

@@ -66,11 +66,21 @@ settings: dict[Address, TlsSettings] = {}
 """The demands that the user has made for each server."""
 
 
-def secured(link: socket.socket, address: Address) -> socket.socket:
+def asked_for(address: Address) -> TlsSettings:
+    """The demands for a server."""
+    return settings.get(address) or TlsSettings.of({})
+
+
+def suffices(used: TlsSettings, address: Address) -> bool:
+    """True if a connection that was made earlier meets the present demands for its server."""
+    asked = settings.get(address, used)
+    return asked.mode in _OPTIONAL or asked == used
+
+
+def secured(link: socket.socket, address: Address, asked: TlsSettings) -> socket.socket:
     """Begin TLS on a new connection, if the client and the server agree on it."""
     if isinstance(address, str):
         return link
-    asked = settings.get(address) or TlsSettings.of({})
     if asked.mode not in (*_OPTIONAL, "require", *_VERIFYING):
         raise Unschedulable(f"it connects to PostgreSQL with the unknown sslmode {asked.mode!r}")
     if asked.channel_binding == "require":

@@ -6,6 +6,7 @@ import re
 
 from . import display, messages, sql
 from .messages import HEADER
+from .queries import Trait
 from .statements import Statement
 
 PROBE_COLUMN = "quorate_has_written"
@@ -20,16 +21,19 @@ PROBE = (
 
 _COUNTING = "INSERT", "UPDATE", "DELETE", "MERGE"
 _READING = "SELECT", "FETCH", "SHOW", "EXPLAIN"
-_HARMLESS = frozenset(
-    "ANALYZE BEGIN CHECKPOINT CLOSE COPY DEALLOCATE DECLARE DISCARD LISTEN LOAD LOCK MOVE PREPARE "
-    "RESET SET START UNLISTEN VACUUM".split()
+_PROCEDURAL = "CALL", "DO"
+_HARMLESS = re.compile(
+    "ANALYZE|BEGIN|CHECKPOINT|CLOSE|COPY|DEALLOCATE|DECLARE|DISCARD|LISTEN|LOAD|LOCK|MOVE|PREPARE"
+    "|RESET|SET|START|UNLISTEN|VACUUM"
 )
 _QUERIES = "select", "with", "values"
 _NESTED_WRITE = re.compile(r"\b(into|delete|set|lo_\w+|lowrite)\b")
 
 
-def may_hide_writes(command: sql.Command, *, calls_routine: bool) -> bool:
-    """True if the tag of a command does not tell whether it has written."""
+def may_hide_writes(command: sql.Command, traits: frozenset[Trait], *, calls_routine: bool) -> bool:
+    """True if the tag of a command does not tell whether it has written, and the probe does."""
+    if command.verb.upper() in _PROCEDURAL:
+        return Trait.ELUDES_PROBE not in traits
     if command.verb in _QUERIES:
         return calls_routine or _NESTED_WRITE.search(command.code) is not None
     return command.verb in ("execute", "explain") or (
@@ -48,12 +52,13 @@ class Transaction:
         self._is_open = False
         self._has_failed = False
         self._savepoints: list[tuple[str, bool]] = []
-        self.begin(Statement(b""), notifies=False)
+        self.begin(Statement(b""), frozenset())
 
-    def begin(self, statement: Statement, *, notifies: bool) -> None:
+    def begin(self, statement: Statement, traits: frozenset[Trait]) -> None:
         """Expect the answer to a statement."""
         self._statement = statement
-        self._notifies = notifies
+        self._notifies = Trait.NOTIFIES in traits
+        self._eludes_probe = Trait.ELUDES_PROBE in traits
         self._commands = iter(statement.query.commands)
         self._rows: list[bytes] = []
         self._count = 0
@@ -102,9 +107,9 @@ class Transaction:
                 outcome += f": {values}"
         elif verb in ("COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE") or tag == "PREPARE TRANSACTION":
             self._control(tag, command)
-        elif verb not in _HARMLESS:
+        elif self._eludes_probe if verb in _PROCEDURAL else not _HARMLESS.fullmatch(verb):
             self.has_written = True
-            self.has_defined |= verb in ("CREATE", "ALTER", "DO")
+            self.has_defined |= verb in ("CREATE", "ALTER", *_PROCEDURAL)
         self._tell(outcome)
 
     def _control(self, tag: str, command: sql.Command) -> None:

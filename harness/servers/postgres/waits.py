@@ -178,7 +178,9 @@ class Waits:
 
     def _check_order(self, mover: Conversation, earlier: Sequence[Conversation]) -> None:
         """Name it if a statement may have overtaken one that ran at the same time."""
-        rivals = [other for other in earlier if other is not mover and not other.statement.has_failed]
+        rivals = [
+            other for other in earlier if other is not mover and not other.statement.has_failed
+        ]
         if rivals and mover not in self.waiting:
             mover.statement.name(_RACE)
 

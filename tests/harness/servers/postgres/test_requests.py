@@ -38,6 +38,9 @@ ENDINGS = [
     (["BEGIN", "SAVEPOINT a", FIRST, "ROLLBACK TO a", "COMMIT"], ""),
     (["BEGIN", FIRST, "SAVEPOINT a", "SELECT 1 / 0", "ROLLBACK TO a", "COMMIT"], "commits"),
     (["SELECT bump(1 / n) FROM t WHERE n * 0 = 1 / 0"], "rolls back"),
+    (["DO 'BEGIN PERFORM bump(9); END'"], ""),
+    (["DO 'BEGIN PERFORM bump(1); END'"], "commits"),
+    (["DO 'BEGIN PERFORM bump(1); COMMIT; END'"], "commits"),
     (["NOTIFY news"], "commits"),
     (["SELECT pg_notify('news', '')"], "commits"),
 ]

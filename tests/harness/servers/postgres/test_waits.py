@@ -11,7 +11,15 @@ from quorate.support.system import can_trace_processes
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 from quorate.tests.harness.servers.postgres.scripts import (
-    FIRST, SECOND, connect, doubts, perform, play, psycopg, seconds)
+    FIRST,
+    SECOND,
+    connect,
+    doubts,
+    perform,
+    play,
+    psycopg,
+    seconds,
+)
 
 HOLDER = ["BEGIN", FIRST, 100, "COMMIT"]
 READ = "SELECT n FROM t WHERE id = 1"
@@ -33,11 +41,17 @@ READ = "SELECT n FROM t WHERE id = 1"
         (["BEGIN; SAVEPOINT a", "SET lock_timeout = 5", "ROLLBACK TO a", FIRST], ("UPDATE 1", 100)),
         (["SET lock_timeout = '5s'", "RESET ALL", FIRST], ("UPDATE 1", 100)),
         (["SET lock_timeout = 120000", "SHOW lock_timeout"], ("2min", 1)),
-        (["SET statement_timeout = 1", "SELECT count(*) FROM generate_series(1, 99999)"], (99999, 1)),
+        (
+            ["SET statement_timeout = 1", "SELECT count(*) FROM generate_series(1, 99999)"],
+            (99999, 1),
+        ),
         (["SELECT pg_sleep(3600)"], ("", 3601)),
         (["SELECT pg_sleep(id * 10), pg_sleep_for('1 minute') FROM t"], ("", 151)),
         (["SELECT pg_sleep(NULL)", "SELECT pg_sleep(2)", "SHOW application_name"], ("", 3)),
-        (["SET statement_timeout = '2s'; SET lock_timeout = 1", "SELECT pg_sleep(9)"], ("57014", 3)),
+        (
+            ["SET statement_timeout = '2s'; SET lock_timeout = 1", "SELECT pg_sleep(9)"],
+            ("57014", 3),
+        ),
         (["SELECT 'pg_sleep(1); SET lock_timeout = 1'"], ("pg_sleep(1); SET lock_timeout = 1", 1)),
     ],
 )
