@@ -6,7 +6,7 @@ import re
 
 _MASK = "***"
 _IN_URL = re.compile(
-    r"""\b((?:postgres(?:ql)?|rediss?|unix)(?:\+\w+)?://[^\s:/"\\]*+:)[^\s/"\\]+(?=@)"""
+    r"""\b((?:postgres(?:ql)?|rediss?|unix)(?:\+\w+)?://[^\s:/"\\]*+:)(?!\d+/)[^\s"\\]+(?=@)"""
 )
 _SERVER = re.compile(r"\b(?:host|dbname)=|\b(?:postgres(?:ql)?|rediss?|unix)(?:\+\w+)?://")
 # A value ends at a sign with which JSON or HTML may go on, so that these stay well formed.

@@ -26,6 +26,8 @@ SETTINGS = {
 """Those that the connections of this module need."""
 
 _PAGE = 8192
+_POINTER = 4  # bytes
+_SMALLEST_ROW = 28
 _PRUNING = _PAGE // 10  # free bytes below which the server reuses the places of dead rows
 _SPARE = 3000  # bytes that a run can add to a table before that, at the least
 _LARGEST = 2 << 20  # bytes of a table that is filled faster than a database is copied
@@ -120,11 +122,14 @@ class _Table:
 
 
 def _used(header: str) -> int:
-    """The bytes that are taken on a page. Any layout but the usual one counts as full."""
+    """The bytes that are taken on a page. One that was pruned, or is unusual, counts as full."""
     if not header:
         return 0
-    lower, upper, layout = struct.unpack("<12xHH2xH", bytes.fromhex(header).ljust(20))
-    return int(_PAGE - (upper - lower)) if layout == _PAGE | 4 else _PAGE
+    flags, lower, upper, layout = struct.unpack("<10xHHH2xH", bytes.fromhex(header).ljust(20))
+    if flags or layout != _PAGE | 4:
+        return _PAGE
+    # Pruning may also leave the pointers of dead rows, and a page has only so many.
+    return int(max(_PAGE - (upper - lower), lower // _POINTER * _SMALLEST_ROW))
 
 
 def _literal(text: str) -> str:

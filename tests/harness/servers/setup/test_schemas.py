@@ -1,0 +1,106 @@
+"""The forms of a schema, and the messages for bad arguments."""
+
+import os
+import subprocess
+
+import pytest
+
+from quorate.harness import postgres_url, redis_url
+from quorate.harness.servers.setup import throwaway
+from quorate.support.errors import UsageError
+from quorate.tests.depth import sample
+from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
+
+psycopg = pytest.importorskip("psycopg")
+sqlalchemy = pytest.importorskip("sqlalchemy")
+pytestmark = pytest.mark.usefixtures("postgres")
+
+
+def rows_of(url):
+    with psycopg.connect(url) as link:
+        return link.execute("TABLE a").fetchall()
+
+
+def test_a_folder_runs_in_order_and_its_dump_gives_the_same(tmp_path):
+    for name, text in {
+        "V2__a.sql": "CREATE TABLE a (t text);\n-- migrate:down\nDROP TABLE a",
+        "V2.1__b.sql": "CREATE INDEX CONCURRENTLY ON a (t); INSERT INTO a VALUES ('it''s;')",
+        "V10__c.sql": "INSERT INTO a VALUES (E'\\\\.\\n'), (NULL)",
+        "V10__c.down.sql": "DROP TABLE a",
+    }.items():
+        (tmp_path / name).write_text(text)
+    url = postgres_url(schema=tmp_path)
+    assert postgres_url(schema=str(tmp_path)) == url
+    parts = psycopg.conninfo.conninfo_to_dict(url)
+    command = [throwaway.postgres_programs() / "pg_dump", "-ta", parts.pop("dbname")]
+    login = {f"PG{name.upper()}": value for name, value in parts.items()}
+    dump = subprocess.check_output(command, env=login, text=True)
+    (tmp_path / "dump").write_text(dump.replace("OWNER TO postgres", "OWNER TO absent"))
+    restored = postgres_url(schema=tmp_path / "dump")
+    assert rows_of(url) == rows_of(restored) == [("it's;",), ("\\.\n",), (None,)]
+
+
+def test_a_function_runs_once_and_its_engine_stays_usable(monkeypatch):
+    monkeypatch.setenv("SHOP_URL", "")
+    engines = []
+
+    async def migrate(_):
+        engines.append(sqlalchemy.create_engine(os.environ["SHOP_URL"]))
+        with engines[0].begin() as link:
+            link.exec_driver_sql("CREATE TABLE a AS SELECT 1")
+
+    for _ in range(2):
+        postgres_url(schema=migrate, env="SHOP_URL", driver="psycopg", server=os.getenv("SHOP_URL"))
+    (engine,) = engines
+    with engine.connect() as link:
+        assert link.exec_driver_sql("TABLE a").all() == [(1,)]
+    engine.dispose()
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    sample(
+        [
+            ("SELECT 1;\n-- b\nCREATE TABLE a (n int;", "s.sql:3: syntax error"),
+            ("\\connect shop\n", "s.sql:1: this is a command of psql"),
+            ("BEGIN; CREATE TABLE a ()", "add COMMIT"),
+            ("DROP DATABASE shop", "cannot create, alter or drop a database"),
+            ("CREATE TABLE a (n int);\nCOPY a FROM stdin", "s.sql:2: COPY from stdin failed"),
+            ("PGDMP\0", "not SQL as plain text"),
+        ],
+        2,
+    ),
+)
+def test_a_bad_file_is_named(tmp_path, text, message):
+    (tmp_path / "s.sql").write_text(text)
+    with pytest.raises(UsageError, match=message):
+        postgres_url(schema=tmp_path / "s.sql")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ({"schema": "absent.sql"}, "cannot be read"),
+        ({"schema": 3}, "has to be the path"),
+        ({"schema": lambda _: None}, "left the database empty"),
+        ({"env": "A=B"}, "env has to be"),
+        ({"server": "dbname=a"}, "has to be a URL"),
+    ],
+)
+def test_bad_arguments(arguments, message):
+    with pytest.raises(UsageError, match=message):
+        postgres_url(**arguments)
+
+
+@pytest.mark.parametrize("server", [throwaway.postgres_server, throwaway.redis_server])
+def test_a_missing_server_gets_the_command_that_installs_it(server, monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    monkeypatch.setattr(throwaway, "_OFF_THE_PATH", ())
+    with pytest.raises(UsageError, match=r"run `\w+ install"), server():
+        pass
+
+
+@pytest.mark.usefixtures("intercepted")
+def test_a_run_may_only_ask_for_what_is_set_up(redis_database):
+    assert scheduled(redis_url) == redis_database
+    assert "at the top" in scheduled_run(lambda: postgres_url(name="late")).ending.text
