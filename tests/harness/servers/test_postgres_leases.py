@@ -108,7 +108,7 @@ def test_lease():
 CONFORM = "quorate conform lease --workers 1"
 INTERLEAVE = "quorate interleave service.py:two_successors --workers 1"
 SEARCH = f"{INTERLEAVE} --max-delay 1 --schedules 40 --time-limit 600"
-DOUBT = "doubt: the verdict may depend on what Quorate does not control in a server: timeofday"
+DOUBT = "the verdict may depend on what Quorate does not control in a server: timeofday"
 
 
 def saved_schedule(run, folder, status):
@@ -179,6 +179,7 @@ def test_a_wrong_lease_fails_again_later_and_a_right_one_passes(postgres, tmp_pa
         printed = " ".join(ran.stdout.split())
         assert ran.returncode == status, ran.stdout + ran.stderr
         assert (f"{DOUBT} (service.py:16)" in printed) == flaw.endswith("doubted"), ran.stdout
+        assert "doubt: " in printed or DOUBT not in printed
         return printed
 
     commands(run, tmp_path, int(not flaw.startswith("none")))
