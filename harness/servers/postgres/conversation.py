@@ -156,8 +156,12 @@ class Conversation:
         batch = messages.take_messages(bytearray(self.statement.payload))
         payload = b"".join(map(self._relayed, batch))
         self._is_finished = False
+        payload = self._clock.with_stand_ins(payload, self.statement.codec)
+        if (settings := self._clock.settings(self.statement)) and not has_failed:
+            self._ask(*settings, then=payload)
+        else:
+            self.backend.send(payload)
         self._is_synced &= not self._owed
-        self.output += self._clock.send(self.statement, payload, has_failed=has_failed)
 
     def _relayed(self, sent: bytes) -> bytes:
         """Expect the answer to a message, and return what the server gets for it."""
@@ -280,10 +284,10 @@ class Conversation:
             or any(command.verb in _ENDING for command in self.statement.query.commands)
         )
 
-    def _ask(self, *statements: str) -> list[list[str]]:
+    def _ask(self, *statements: str, then: bytes = b"") -> list[list[str]]:
         """Run statements of ours between two requests. Within a pipeline a Sync would commit."""
         ending = messages.SYNC if self._is_synced else messages.FLUSH
-        self.backend.send(b"".join(map(messages.aside, statements)) + ending)
+        self.backend.send(b"".join(map(messages.aside, statements)) + ending + then)
         missing = len(statements) * len(messages.ASIDE_KINDS) + self._is_synced
         found = []
         while missing:

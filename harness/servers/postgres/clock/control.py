@@ -1,4 +1,4 @@
-"""Sends a session's requests with their stand-ins, and with the settings that those read."""
+"""Gives a session's requests their stand-ins, and the settings that those read."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..backend import Backend, Login, ServerError
 from ..messages import HEADER, decoded, encoded
 from ..statements import Statement
 from .schema import Column, Reach, Schema, kept_schema, own_schemas
-from .stand_ins import TICKS, TIME, Rewriting, rewritten
+from .stand_ins import TICKS, TIME, rewritten
 from .usage import SEEDED
 
 _TICKS = 1000  # the microseconds that a statement takes if it calls clock_timestamp()
@@ -30,7 +30,7 @@ class SessionClocks:
         """The clock of a new session, in the database that the program has named."""
         if database not in self._databases:
             self._databases[database] = ControlledDatabase(database, backend.login)
-        return SessionClock(self._clock, self._databases[database], backend)
+        return SessionClock(self._clock, self._databases[database])
 
 
 class ControlledDatabase:
@@ -68,52 +68,33 @@ class ControlledDatabase:
 class SessionClock:
     """The time and the seed of one session."""
 
-    def __init__(self, clock: RunClock, database: ControlledDatabase, backend: Backend) -> None:
+    def __init__(self, clock: RunClock, database: ControlledDatabase) -> None:
         self._clock = clock
         self._database = database
-        self._backend = backend
         self._began: float | None = None
         self._stale_at = math.inf
-        self._is_synced = True
         self._has_defined = False
         self._has_own_seed = False
 
-    def send(self, statement: Statement, payload: bytes, *, has_failed: bool) -> list[bytes]:
-        """Send a request, and return the notifications that have come before its answer.
+    def with_stand_ins(self, payload: bytes, codec: str) -> bytes:
+        """The messages of a request, as the server gets them."""
+        batch = messages.take_messages(bytearray(payload))
+        for index, sent in enumerate(batch):
+            if sent[0] in b"QP":
+                start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
+                end = sent.index(0, start)
+                sql = rewritten(decoded(sent[start:end], codec), self._database.schema.rules)
+                body = sent[HEADER:start] + encoded(sql, codec) + sent[end:]
+                batch[index] = messages.message(sent[:1], body)
+        return b"".join(batch)
 
-        If the transaction `has_failed`, the server would refuse or skip our settings.
-        """
-        schema = self._database.schema
-        settings = []
-        if statement.sql and any(kind in statement.kinds for kind in b"QBE"):
-            settings = self._settings(statement, schema.reach(statement.sql))
-        if b"Q" in statement.kinds or b"P" in statement.kinds:
-            payload = _with_stand_ins(payload, schema.rules)
-        was_synced = self._is_synced
-        self._is_synced = statement.kinds[-1] in b"QSFcf"
-        if has_failed or not settings:
-            self._backend.send(payload)
+    def settings(self, statement: Statement) -> list[str]:
+        """Note a request, and return the statements that precede it. SET takes no snapshot."""
+        if not (statement.sql and any(kind in statement.kinds for kind in b"QBE")):
             return []
-        # SET takes no snapshot. Within a pipeline, a Sync of ours would commit.
-        ours = b"".join(map(messages.aside, settings))
-        self._backend.send(ours + (messages.SYNC if was_synced else messages.FLUSH) + payload)
-        return self._skip(len(messages.take_messages(bytearray(ours))) + was_synced)
-
-    def _skip(self, answers: int) -> list[bytes]:
-        notifications = []
-        while answers:
-            response = self._backend.receive()
-            if response.startswith(b"E"):
-                raise ConnectionResetError(str(ServerError(response)))
-            if response.startswith(b"A"):
-                notifications.append(response)
-            answers -= response[0] in b"123CZ"
-        return notifications
-
-    def _settings(self, statement: Statement, reach: Reach) -> list[str]:
-        """Note a statement that is executed, and return the SETs that it needs."""
         database = self._database
         clock = self._clock
+        reach = database.schema.reach(statement.sql)
         statement.omissions += (*reach.omissions, *database.mixed_orders(reach))
         self._has_own_seed |= "setseed" in reach.calls
         if reach.defines:
@@ -152,14 +133,3 @@ class SessionClock:
             if self._has_defined:
                 self._has_defined = False
                 self._database.read_schema()
-
-
-def _with_stand_ins(payload: bytes, rules: Rewriting) -> bytes:
-    batch = messages.take_messages(bytearray(payload))
-    for index, sent in enumerate(batch):
-        if sent[0] in b"QP":
-            start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
-            end = sent.index(0, start)
-            sql = encoded(rewritten(decoded(sent[start:end]), rules))
-            batch[index] = messages.message(sent[:1], sent[HEADER:start] + sql + sent[end:])
-    return b"".join(batch)

@@ -48,6 +48,7 @@ class Usage:
     varying: set[str] = field(default_factory=set)
     """Uncontrolled values that programs only use to tell things apart."""
     ends_transaction: bool = False
+    outdates_settings: bool = False
 
 
 def usage_of(sql: str, *, with_definitions: bool = True) -> Usage:
@@ -89,9 +90,11 @@ def _read_phrase(phrase: Phrase, usage: Usage) -> None:
     fills_row = is_statement and names[1:3] == ["new", "."] and phrase.text(4) in ("=", ":=")
     usage.readings |= {(call, names[3] if fills_row else "") for call in calls}
     reads_clock = bool(calls - UUID_FUNCTIONS)
-    if reads_clock and usage.ends_transaction:
-        usage.deciding.add("the time after the end of a transaction within one request")
-    usage.ends_transaction |= is_statement and phrase.text(1) in _ENDING and "to" not in names
+    if reads_clock and usage.outdates_settings:
+        usage.deciding.add("the time after COMMIT, ROLLBACK or RESET ALL within one request")
+    is_ending = is_statement and phrase.text(1) in _ENDING
+    usage.ends_transaction |= is_ending and "to" not in names
+    usage.outdates_settings |= is_ending or names[1:] == ["reset", "all"]
     if phrase.clause in ("select", "returning"):
         usage.fetched.update(names)
     if phrase.clause == "order":
