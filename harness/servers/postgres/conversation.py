@@ -6,7 +6,7 @@ import math
 from collections import deque
 from contextlib import suppress
 from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from . import messages, pool, timeouts
 from .backend import Backend, ServerError, rows
@@ -35,11 +35,6 @@ _TROUBLE = "53", "57P0", "58"
 _ENDING = "commit", "end", "rollback", "abort", "prepare"
 
 
-class _Owed(NamedTuple):
-    completed_by: bytes
-    is_hidden: bool
-
-
 class Conversation:
     """Raises OSError and ServerError if the server is in trouble."""
 
@@ -64,7 +59,8 @@ class Conversation:
         self._history: set[Trait] = set()
         self._transaction = Transaction(server.prepared.setdefault(backend.login, set()))
         self._transaction_began = math.inf
-        self._owed = deque[_Owed]()
+        self._owed = deque[tuple[bytes, bool]]()
+        """For each open answer, the messages that complete it, and True if it is for us."""
         self._status = b"I"
         self._is_synced = True
         self._is_copying = False
@@ -90,9 +86,14 @@ class Conversation:
         return self._status != b"I" or not self._is_synced
 
     @property
+    def may_hold_locks(self) -> bool:
+        """False if it is unlikely to block another."""
+        return self.is_in_transaction or Trait.HOLDS in self._history
+
+    @property
     def would_commit(self) -> bool:
         """True if the statement that waits needs no further word from the client to commit."""
-        if not self.is_waiting or self._owed[-1].completed_by != b"Z":
+        if not self.is_waiting or self._owed[-1][0] != b"Z":
             return False
         verbs = {command.verb for command in self.statement.query.commands}
         is_alone = self._status == b"I" and not verbs & {"begin", "start"}
@@ -153,8 +154,14 @@ class Conversation:
     def send(self) -> None:
         """Pass on the request that was accepted."""
         has_failed = self._has_failed
-        batch = messages.take_messages(bytearray(self.statement.payload))
-        payload = b"".join(map(self._relayed, batch))
+        statement = self.statement
+        kinds = statement.kinds
+        payload = statement.payload
+        has_edits = statement.query.edits or kinds.count(b"P") > 1 or kinds[-1] in b"cf"
+        if has_edits or self._probed_ends():
+            payload = b"".join(map(self._relayed, messages.take_messages(bytearray(payload))))
+        else:
+            self._expect(kinds)
         self._is_finished = False
         payload = self._clock.with_stand_ins(payload, self.statement.codec)
         if (settings := self._clock.settings(self.statement)) and not has_failed:
@@ -198,17 +205,17 @@ class Conversation:
             self._is_copying &= kind not in b"cf"
             self._skips_to_sync &= kind not in b"S"
             if kind in _ANSWERS and not (self._is_copying or self._skips_to_sync):
-                self._owed.append(_Owed(_ANSWERS[kind], is_hidden))
+                self._owed.append((_ANSWERS[kind], is_hidden))
 
     def receive(self) -> None:
         """Take the next message of the answer."""
         response = self.backend.receive()
-        owed = self._owed[0]
-        if response[0] in owed.completed_by:
+        completing, is_hidden = self._owed[0]
+        if response[0] in completing:
             self._owed.popleft()
         kind = response[:1]
         self._is_probing |= kind == b"T" and response.startswith(PROBE_COLUMN.encode(), HEADER + 2)
-        if (owed.is_hidden or self._is_probing) and kind not in b"EAS":
+        if (is_hidden or self._is_probing) and kind not in b"EAS":
             self._transaction.has_written |= kind == b"D" and response.endswith(b"t")
             self._is_probing &= kind != b"C"
             return
@@ -222,7 +229,7 @@ class Conversation:
                 response = self._failed(response)
             case b"G":
                 self._is_copying = True
-                self._owed = deque([owed])  # The server ignores a Sync from now on.
+                self._owed = deque([(completing, False)])  # The server ignores a Sync from now on.
             case b"S":
                 self._reader.note_parameters(response)
         self._transaction.note(response)
@@ -248,7 +255,7 @@ class Conversation:
             raise ServerError(response)
         self.statement.is_contended |= code in _CONTENDED
         self._is_probing = False
-        while self._owed and self._owed[0].completed_by != b"Z":
+        while self._owed and self._owed[0][0] != b"Z":
             self._owed.popleft()
         self._skips_to_sync = not self._owed
         if severity != "ERROR":

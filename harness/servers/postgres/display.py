@@ -8,12 +8,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from functools import lru_cache
 from uuid import UUID
 
 from . import messages, sql
 from .messages import HEADER
 
 FEW_ROWS = 3
+FEW_BYTES = 400
 _SHORT_RESULT = 60
 _SHORT_VALUE = 60
 _HIDDEN = "'***'"
@@ -71,19 +73,22 @@ def _parameters(bound: bytes, types: Sequence[int], codec: str) -> list[str]:
     return _literals([*messages.values(bound, 2 + 2 * len(formats))], types, formats, codec)
 
 
-def _result_formats(bound: bytes) -> tuple[int, ...]:
+def result_formats(bound: bytes) -> tuple[int, ...]:
+    """The formats in which the end of a Bind message asks for the columns."""
     start = 2 + 2 * int.from_bytes(bound[:2])
     size = sum(4 + len(value or b"") for value in messages.values(bound, start))
     return _counted("H", bound[start + 2 + size :])
 
 
-def result_text(rows: Sequence[bytes], description: bytes, bound: bytes, codec: str) -> str:
+@lru_cache(maxsize=1024)
+def result_text(
+    rows: tuple[bytes, ...], description: bytes, formats: tuple[int, ...], codec: str
+) -> str:
     """The values of a few rows, or nothing if they are too long. `description` is their header."""
     columns = re.findall(rb"([^\0]*)\0.{6}(.{4}).{8}", description[HEADER + 2 :], re.DOTALL)
     if not columns or any(has_secret(name.decode("latin-1")) for name, _ in columns):
         return ""
     types = [int.from_bytes(type_id) for _, type_id in columns]
-    formats = _result_formats(bound)
     shown = []
     for row in rows:
         listed = ", ".join(_literals([*messages.values(row, HEADER)], types, formats, codec))

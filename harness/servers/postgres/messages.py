@@ -11,6 +11,7 @@ TLS_REQUEST = 80877103
 GSS_REQUEST = 80877104
 HEADER = 5
 ASIDE_KINDS = b"CCPBECC"
+_length_at = struct.Struct("!xI").unpack_from
 
 
 def message(kind: bytes, body: bytes = b"") -> bytes:
@@ -63,9 +64,10 @@ def take_messages(buffer: bytearray) -> list[bytes]:
     """Remove the complete messages from a buffer."""
     found = []
     start = 0
-    while start + HEADER <= len(buffer):
-        end = start + 1 + int.from_bytes(buffer[start + 1 : start + HEADER])
-        if end > len(buffer):
+    size = len(buffer)
+    while start + HEADER <= size:
+        end = start + 1 + _length_at(buffer, start)[0]
+        if end > size:
             break
         found.append(bytes(buffer[start:end]))
         start = end

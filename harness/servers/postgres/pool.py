@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from ....support.limits import Deadline
+from ....support.stalls import excused
 from ..contract import Unschedulable
 from . import messages, tls
 from .backend import Backend, Login, ServerError, rows
@@ -46,7 +47,8 @@ def _connect(login: Login) -> Backend:
                     "use fewer workers, or raise the server's limit"
                 ) from None
         close_idle()
-        time.sleep(0.05)
+        with excused():
+            time.sleep(0.05)
 
 
 def give_back(backend: Backend) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from enum import Enum
-from functools import lru_cache
+from functools import cached_property, lru_cache
 
 from . import display, sleeps, sql, timeouts
 
@@ -14,11 +14,12 @@ _BUILT_IN = re.compile(
     "all|and|any|as|cast|coalesce|conflict|count|exists|from|in|join|max|min|not|now|on|or|over"
     "|select|sum|using|values|where"
 )
+_UNNOTICED = "begin", "start", "deallocate"
 _CACHED = 10_000  # letters
 
 
 class Trait(Enum):
-    """Something that a text may do. Strings count too, since they can be executed."""
+    """Something that a text may do. In procedural code strings count too: they can be executed."""
 
     LISTENS = r"\blisten\s"
     NOTIFIES = r"\bpg_notify\b|\bnotify\s+[\w\"]+\s*[,;]"
@@ -44,6 +45,8 @@ class Trait(Enum):
     """Above all a setting of its own, which stays defined and empty."""
     SETS_BY_PARAMETER = r"\bset_config\s*\(\s*\$\d"
     CHANGES_LOGINS = r"\b(alter|drop|create)\s+(role|user|database|system)\b"
+
+    __hash__ = object.__hash__  # Enum's own is slow, and each round trip asks a dozen times.
 
 
 _PATTERNS = [(trait, re.compile(trait.value)) for trait in Trait]
@@ -74,7 +77,12 @@ class Query:
     sleep_edits: tuple[sql.Edit, ...]
     timeouts: tuple[timeouts.Assignment, ...]
 
-    @property
+    @cached_property
+    def is_unnoticed(self) -> bool:
+        """True if it takes neither a lock nor a snapshot."""
+        return bool(self.commands) and all(command.verb in _UNNOTICED for command in self.commands)
+
+    @cached_property
     def edits(self) -> list[sql.Edit]:
         """The changes that take it off the server's clock."""
         return [*self.sleep_edits, *(assignment.edit for assignment in self.timeouts)]

@@ -96,7 +96,7 @@ class PostgresServer:
     def do_what_is_due(self) -> None:
         """End the waits whose time is up, and the sessions that were kept only for a wait."""
         self.waits.expire()
-        while done := [orphan for orphan in self._orphans if not orphan.is_waiting]:
+        while self._orphans and (done := [left for left in self._orphans if not left.is_waiting]):
             self._orphans.remove(done[0])
             self.waits.remove(done[0])
 

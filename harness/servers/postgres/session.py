@@ -7,11 +7,13 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from ....support.passwords import hide
 from ..contract import Request, Unschedulable
 from . import messages
 from .backend import Login, PasswordNeeded, ServerError
 from .conversation import Conversation
 from .messages import HEADER, decoded, encoded, message
+from .queries import Trait
 from .statements import Statement, StatementReader
 
 if TYPE_CHECKING:
@@ -108,6 +110,7 @@ class PostgresSession:
     def _log_in(self, login: Login) -> None:
         """The client tells us its password, since to ask about locks takes another connection."""
         self._login = login
+        hide(login.password)
         try:
             if login in _asks_for_password:
                 raise PasswordNeeded
@@ -129,6 +132,8 @@ class PostgresSession:
 
     def advance(self) -> bytes:
         """See `ServerSession`."""
+        if self._is_quiet():
+            return b""
         with _blaming_the_server:
             self._server.do_what_is_due()
             if self._conversation is not None:
@@ -136,6 +141,13 @@ class PostgresSession:
         output = b"".join(self._output)
         self._output.clear()
         return output
+
+    def _is_quiet(self) -> bool:
+        conversation = self._conversation
+        if conversation is None or self.is_waiting or self._output or conversation.output:
+            return False
+        is_due = self._waits.woken or self._waits.deadline <= self._server.clock.now
+        return not is_due and Trait.LISTENS not in self._server.traits
 
     def _collect(self, conversation: Conversation) -> None:
         woken = self._waits.woken

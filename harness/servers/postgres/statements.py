@@ -16,7 +16,6 @@ _LAST = b"QSHFcfpX"
 """The messages after which a client waits, or is gone."""
 _EXECUTING = frozenset(b"QEFc")
 _ENCRYPTION = messages.TLS_REQUEST, messages.GSS_REQUEST
-_UNNOTICED = "begin", "start", "deallocate"
 _CODECS = {"SJIS": "cp932", "KOI8R": "koi8-r", "KOI8U": "koi8-u"}
 
 
@@ -124,9 +123,7 @@ class StatementReader:
         for sent in batch:
             if sent[0] in b"QPBDE":
                 self._follow(sent, statement)
-        commands = statement.query.commands
-        if commands and all(command.verb in _UNNOTICED for command in commands):
-            statement.is_point = False
+        statement.is_point &= not statement.query.is_unnoticed
         return statement
 
     def _follow(self, sent: bytes, statement: Statement) -> None:

@@ -158,8 +158,11 @@ class Transaction:
         statement = self._statement
         if statement.query.has_secret or not 0 < self._count <= display.FEW_ROWS:
             return ""
+        if sum(map(len, self._rows)) > display.FEW_BYTES:
+            return ""
+        formats = display.result_formats(statement.bound)
         description = statement.prepared.description
-        return display.result_text(self._rows, description, statement.bound, statement.codec)
+        return display.result_text(tuple(self._rows), description, formats, statement.codec)
 
     def _tell(self, outcome: str) -> None:
         statement = self._statement

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ....support.limits import Deadline
+from ....support.stalls import excused
 from ..contract import RunClock, Unschedulable
 from . import pausing, sleeps, timeouts
 from .backend import STALL
@@ -54,6 +55,22 @@ class Waits:
 
     def act(self, actor: Conversation, action: Callable[[], object]) -> None:
         """Let one backend work, and then one after another those that it has woken."""
+        if self.waiting or Trait.SIGNALS in actor.traits:
+            self._act_beside_others(actor, action)
+        else:
+            action()
+            self._follow(actor, self._patience(actor))
+        if self.waiting or actor.timeouts.are_used or self.deadline < math.inf:
+            self.plan()
+
+    def _patience(self, actor: Conversation) -> float:
+        """A look costs more than most statements, so it comes early only if a wait is likely."""
+        for other in self.conversations.values():
+            if other is not actor and other.may_hold_locks:
+                return _FIRST_LOOK
+        return _FIRST_LOOK if actor.statement.query.sleep_edits else _LAST_LOOK
+
+    def _act_beside_others(self, actor: Conversation, action: Callable[[], object]) -> None:
         pids = actor.pid, PREPARED
         may_wake = any(not wait.pids.isdisjoint(pids) for wait in self.waiting.values())
         signals = Trait.SIGNALS in actor.traits and actor not in self.waiting
@@ -73,7 +90,6 @@ class Waits:
                 self._review()
         finally:
             pausing.resume_all()
-        self.plan()
 
     def remove(self, conversation: Conversation) -> None:
         """Close a conversation, and let those go on that have waited for it."""
@@ -133,6 +149,9 @@ class Waits:
                 f"it waits in PostgreSQL for a lock of {holder} from outside the run; "
                 "end that transaction first"
             )
+        if strangers:
+            with excused():
+                runner.backend.has_message(10 * _LAST_LOOK)
         if seconds > PATIENCE + runner.timeouts.seconds(timeouts.STATEMENT):
             runner.statement.name("a statement that works for longer than its statement_timeout")
             runner.interrupt(timeouts.STATEMENT)
@@ -265,7 +284,8 @@ class Waits:
                     victim.statement.name("the victim of a deadlock")
                     pausing.resume_all()
 
-        self.act(victim, await_server)
+        with excused():
+            self.act(victim, await_server)
         victim.timeout = ""
 
 

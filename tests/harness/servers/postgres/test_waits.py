@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from random import Random
 
 import pytest
 
@@ -229,3 +230,15 @@ def test_a_lock_from_outside_is_not_the_fault_of_the_program(postgres, intercept
         ending = scheduled_run(program).ending
     assert ending.kind is AbortKind.ESCAPED
     assert "outside the run" in ending.text
+
+
+@pytest.mark.skipif(not can_trace_processes(), reason="backends are paused only on Linux")
+@pytest.mark.parametrize("seed", range(by_depth(1, 20)))
+def test_a_crowd_repeats(url, seed):
+    random = Random(seed)
+    scripts = []
+    for digit in range(1, 5):
+        choices = [appending(digit), SECOND, f"{READ} FOR SHARE", "SELECT pg_sleep(0.3)"]
+        first, second = random.sample(choices, k=2)
+        scripts.append(["BEGIN", random.random(), first, random.random(), second, "COMMIT", READ])
+    assert play(url, *scripts) == play(url, *scripts) == play(url, *scripts)
