@@ -126,6 +126,7 @@ def _trace_lines(shown: CounterexampleView) -> Iterator[str]:
             yield f"     {difference.field} in the design: {', '.join(difference.left)}"
             yield f"     {difference.field} in the code: {', '.join(difference.right)}"
         yield from lane.notes
+        yield from lane.statements
 
 
 def _bounded(figure: Figure) -> Figure:

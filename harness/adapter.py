@@ -289,6 +289,20 @@ def loses_power(adapter: object) -> bool:
 
 
 @runtime_checkable
+class LostAnswerAdapter(Protocol):
+    """An adapter that says if a server's answers can be lost. Needs `Control.SCHEDULED`."""
+
+    @property
+    def lost_answers(self) -> bool:
+        """True by default: a commit can succeed while its connection breaks before the answer."""
+
+
+def loses_answers(adapter: object) -> bool:
+    """True unless an adapter has `lost_answers = False`."""
+    return not isinstance(adapter, LostAnswerAdapter) or bool(adapter.lost_answers)
+
+
+@runtime_checkable
 class DeclaresVariables(Protocol):
     """An adapter that names the variables it needs, so that Quorate can refuse a wrong spec."""
 

@@ -29,6 +29,7 @@ from ..traces.claims.verification import variables_read, verify_claim
 from ..traces.differences import FieldDiff, state_differences, unified
 from ..traces.formatting import step_text
 from ..traces.partial_states import IGNORE, Named
+from ..traces.statements import StatementRow
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
 from . import outside
 from .adapter import AnyAdapter, Control, TrustingAdapter
@@ -82,7 +83,8 @@ class ReplayResult:
     `reason_parts` are those of `reason`, if the code has stopped the replay. `seen` has the code's
     states for as long as they agreed, twice around a loop, and `stopped_in` is its state after the
     step on which it has not. `finding` says if the code has the trace's flaws (see `flaws.py`).
-    With `is_judged_by_code`, the claim was checked on the code's own state.
+    With `is_judged_by_code`, the claim was checked on the code's own state. `statements` are the
+    requests to servers of steps that have overlapped or met a fault.
     """
 
     outcome: Outcome
@@ -109,6 +111,7 @@ class ReplayResult:
     stopped_in: Named | None = field(default=None, repr=False, compare=False)
     finding: FlawFinding | None = None
     is_judged_by_code: bool = field(default=False, repr=False, compare=False)
+    statements: tuple[StatementRow, ...] = field(default=(), repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:

@@ -21,6 +21,7 @@ from ..traces.differences import FieldDiff
 from ..traces.display.contrasts import marked_first
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
+from ..traces.display.statements import statement_lines
 from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.partial_states import Named
 from ..traces.trace import Outcome, Trace
@@ -50,6 +51,8 @@ class ReplayLane:
     reading: ReplayVerdict | None = None
     allowed: bool = False
     has_mistake: bool = False
+    statements: tuple[str, ...] = ()
+    """The lines of the table of statements."""
 
     def mark(self, number: int) -> str:
         """The status of a step in this replay: `same`, `parts`, or `none` if it was not reached."""
@@ -314,6 +317,7 @@ def replay_lane(title: str, result: ReplayResult, told: ReplayVerdict | None) ->
         reason=why.happened if why and result.differences else result.reason,
         differences=result.differences,
         notes=result.notes,
+        statements=tuple(statement_lines(result.statements, said=result.reason)),
         reading=told,
         allowed=result.allowed,
         has_mistake=has_mistake(result),

@@ -80,6 +80,7 @@ _OF_CONFORMANCE = (
     "larger",
     "tried",
     "cancellations",
+    "lost_answers",
 )
 
 

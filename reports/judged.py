@@ -12,6 +12,7 @@ from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
+from ..traces.statements import StatementRow
 from ..traces.trace import Trace
 from .json_objects import Json, check_json, conformance_json, nodes_json, replay_pair_json
 from .summaries import (
@@ -107,6 +108,8 @@ class JobResult:
     """True for code that has no instance to run in. It gets a doubt in place of a verdict."""
     doubts_without_evidence: tuple[Omission, ...] = ()
     """The doubts about code whose process had to be killed."""
+    statements: tuple[StatementRow, ...] = ()
+    """The requests to servers in the steps at which the code diverges."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:

@@ -14,6 +14,7 @@ from ..checkers.result import CheckResult, Verdict, Violation
 from ..support.omissions import Omission, OmissionKind, limits_among
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.untyped import as_trace
+from ..traces.statements import StatementRow
 from ..traces.trace import Outcome, Setting, Trace
 
 if TYPE_CHECKING:
@@ -173,6 +174,7 @@ class ReplaySummary:
     lifted: Mapping[str, Any] | None
     omissions: tuple[Omission, ...]
     evidence: FlawEvidence | None = None
+    statements: tuple[StatementRow, ...] = ()
 
 
 class NodeVerdict(VerdictEnum):

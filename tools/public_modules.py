@@ -37,7 +37,8 @@ PUBLIC = {
             "harness.adapter",
             "the optional methods of adapters and sessions",
             "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
-            " JudgesProperty KeyedAdapter ListsEffects PowerLossAdapter ReportsEffects"
+            " JudgesProperty KeyedAdapter ListsEffects LostAnswerAdapter PowerLossAdapter"
+            " ReportsEffects"
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",
         ),

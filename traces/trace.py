@@ -104,7 +104,8 @@ class StepOverlap:
     1. The steps of each of the `lanes` follow each other. With `strict`, a forbidden step had to be
        refused. `schedule` is the saved schedule, as JSON.
     2. The other lanes begin at that `moment` of the first step, counted from 1; else with it.
-    3. At that moment a `fault` may strike the first step instead: `crash` or `cancel`.
+    3. At that moment a `fault` may strike the first step instead: `crash`, `cancel` or
+       `lost-answer`. The moments of the last are the commits of the step.
     4. The steps of `then` follow once all has ended. `messages` are the variables of the network.
     5. The moments are the step's awaits, or else the points of a `resource`, such as `files`.
     """

@@ -16,6 +16,7 @@ from ...reports.markdown import headline
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.results import CommandResult, gravest
+from ...traces.statements import statements_json
 from .. import arguments
 from ..arguments import SpecLike
 from ..calls import api_function
@@ -189,6 +190,7 @@ def _implementation_json(job: JobResult) -> Json:
         "expected": job.expected,
         "surprises": [*job.surprises, *job.details],
         "places": [asdict(line) for line in job.lines],
+        "statements": statements_json(job.statements),
         "readings": [reading.text for reading in job.readings],
         "problem": job.problem or None,
         "cached": job.cached,

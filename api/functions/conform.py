@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TypedDict, Unpack, overload
 from ...harness.replay import PARTED
 from ...reports.json_objects import Json, nodes_json
 from ...support.errors import UsageError
+from ...traces.display.statements import statement_lines
 from ...traces.formatting import step_text
 from .. import arguments
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
@@ -51,6 +52,7 @@ class ConformedCode(Result[ConformanceReport]):
             reason = first.reason
             if first.beyond and first.label:
                 reason = f"{step_text(first.label)} after the last step: {reason}"
+            timeline = () if group.race is None else group.race.timeline(said=reason)
             lane = ReplayLane(
                 title="code",
                 outcome=first.outcome,
@@ -58,7 +60,8 @@ class ConformedCode(Result[ConformanceReport]):
                 parts=last if has_parted else None,
                 reason=reason,
                 differences=first.differences,
-                notes=() if group.race is None else tuple(group.race.timeline(said=reason)),
+                notes=tuple(timeline),
+                statements=tuple(statement_lines(report.statements(group), said=reason)),
             )
             cause = report.cause(group)
             yield trace_figure(group.trace, report.model, report.instance, lane, cause)

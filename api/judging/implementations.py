@@ -340,6 +340,7 @@ def _with_divergence(
         found,
         surprises=() if is_known else tuple(differs(report)),
         details=() if is_known else tuple(further_details(report)),
+        statements=report.statements(group),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
         roles=roles_of(model.spec),

@@ -47,6 +47,7 @@ from ...traces.display.glossary import (
     step_meanings,
     summary,
 )
+from ...traces.display.statements import statement_lines
 from ...traces.itf.document import ItfDocument
 from ..catalog.flaws import source_of, split_identifier
 from ..catalog.loading import split
@@ -320,8 +321,11 @@ def _conformed(judged: JobResult) -> ConformanceRow:
     trace = judged.counterexamples.get(name)
     shown = None if trace is None else _shown(trace, name)
     if shown and (race := test.race) is not None and race.failure:
-        course = *race.failure.told, *table_lines(race.failure.rows, _WIDE)
+        lines = table_lines(race.failure.rows, _WIDE) if race.needs_lines else ()
+        course = *race.failure.told, *lines
         shown = replace(shown, lanes=tuple(replace(lane, notes=course) for lane in shown.lanes))
+    if shown and (table := tuple(statement_lines(judged.statements))):
+        shown = replace(shown, lanes=tuple(replace(lane, statements=table) for lane in shown.lanes))
     return ConformanceRow(
         implementation=name,
         instance=judged.instance

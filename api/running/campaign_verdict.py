@@ -11,7 +11,9 @@ from ...reports.json_objects import Json
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.contrasts import contrast
+from ...traces.display.statements import statement_lines
 from ...traces.formatting import step_text
+from ...traces.statements import statements_json
 from ...traces.trace import KeyedSteps, Outcome
 from ..catalog.settings import assignments
 from .causes import DivergenceCause
@@ -45,11 +47,16 @@ def conformance_document(report: ConformanceReport) -> Json:
     """The JSON object of `quorate conform`, with the cause of the decisive divergence."""
     group = decisive(report.result)
     if group is None:
-        return {**report.document(), "places": [], "claims": None}
+        return {**report.document(), "places": [], "claims": None, "statements": []}
     cause = report.cause(group)
     diverges = report.result.agreement.status is Status.VIOLATED
     claims = cause.claims.document() if diverges else None
-    return {**report.document(), "places": [asdict(line) for line in cause.lines], "claims": claims}
+    return {
+        **report.document(),
+        "places": [asdict(line) for line in cause.lines],
+        "claims": claims,
+        "statements": statements_json(report.statements(group)),
+    }
 
 
 def decisive(result: Conformance) -> DivergenceGroup | None:
@@ -145,6 +152,7 @@ def further_details(report: ConformanceReport) -> Iterator[str]:
     first = decisive(report.result)
     if first is not None:
         yield from filter(None, timeline_lines(first))
+        yield from filter(None, statement_table(report, first))
     others = [group for group in report.result.groups if group is not first]
     lines = [f"it also {divergence_words(group, report.result)}" for group in others]
     yield from dict.fromkeys(lines)
@@ -159,14 +167,24 @@ def keyed_steps(keys: KeyedSteps | None) -> Iterator[str]:
             yield f"{number:3}  key {key}: {step_text(label)}"
 
 
-def timeline_lines(group: DivergenceGroup) -> Iterator[str]:
+def statement_table(
+    report: ConformanceReport, group: DivergenceGroup, width: int = 96, *, whole: bool = False
+) -> Iterator[str]:
+    """The statements of a divergence under a heading, if it has any."""
+    if rows := report.statements(group):
+        yield ""
+        yield f"the statements{' of the failing step' if group.race is None else ''}, in order"
+        yield from statement_lines(rows, width, whole=whole, said=group.first.reason)
+
+
+def timeline_lines(group: DivergenceGroup, *, whole: bool = False) -> Iterator[str]:
     """The delays and the table of a race or a crash, with a line that says how to read it."""
     yield from keyed_steps(group.trace.meta.keys)
     if group.race is not None and (failure := group.race.failure) is not None:
         legend = _TABLE
         if failure.told:
             legend += "; >> marks a delay or a fault"
-        for line in group.race.timeline(said=group.first.reason):
+        for line in group.race.timeline(said=group.first.reason, whole=whole):
             yield line
             if not line:
                 yield legend

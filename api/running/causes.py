@@ -18,6 +18,7 @@ from ...language.retries import with_capacity
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
 from ...support.omissions import CodeLine as CodeLine
+from ...traces.statements import StatementRow
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..observer import running_user_code
@@ -34,6 +35,8 @@ class DivergenceCause:
     broken: tuple[ClaimBrokenByCode, ...] = ()
     steps: tuple[tuple[CodeLine, ...], ...] = ()
     claims: ClaimsInCode = field(default_factory=ClaimsInCode)
+    statements: tuple[StatementRow, ...] = ()
+    """The requests to servers in the step that fails, if it runs by itself."""
 
     @property
     def line(self) -> CodeLine | None:
@@ -63,7 +66,9 @@ def cause_of(
             right = without_flaws(model, instance)
             trace = with_capacity(right, partial(_up_to_the_flaw, trace, right))
         lines = locator.suspects(trace, _references(model, right))
-    return DivergenceCause(lines, claims.broken, tuple(map(entered, seen.visits)), claims)
+    steps = tuple(map(entered, seen.visits))
+    statements = seen.statements if seen.label else ()
+    return DivergenceCause(lines, claims.broken, steps, claims, statements)
 
 
 def locator_of(

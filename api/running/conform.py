@@ -24,6 +24,7 @@ from ...support.results import Status
 from ...support.suggestions import unknown
 from ...support.system import usable_cores
 from ...traces.formatting import step_text
+from ...traces.statements import StatementRow
 from ...traces.trace import Outcome, Setting
 from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
@@ -160,6 +161,10 @@ class ConformanceReport:
                     cause = replace(cause, broken=claims.broken, claims=claims)
                 self._causes[number] = cause
         return self._causes.get(number, DivergenceCause())
+
+    def statements(self, group: DivergenceGroup) -> tuple[StatementRow, ...]:
+        """The requests to servers in the steps of a divergence."""
+        return self.cause(group).statements if group.race is None else group.race.statements
 
     def summary(self) -> ConformanceSummary:
         """The test without its traces."""

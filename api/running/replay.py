@@ -232,7 +232,9 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
         return replace(ended, reason=f"{what} a result that the spec allows")
     first = group.first
     notes = tuple(filter(None, found.timeline(said=first.reason)))
-    ended = replace(ended, outcome=first.outcome, differences=first.differences)
+    ended = replace(
+        ended, outcome=first.outcome, differences=first.differences, statements=found.statements
+    )
     return replace(ended, reason=first.reason, notes=notes, stopped_in=group.shown)
 
 
@@ -292,6 +294,7 @@ def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) ->
         why_not=() if result.why_not is None else tuple(result.why_not.lines()),
         control=result.control,
         notes=result.notes,
+        statements=result.statements,
         lifted=result.lifted.document() if result.lifted else None,
         omissions=located(loaded.model, result.omissions),
         evidence=result.finding.evidence if result.finding else None,

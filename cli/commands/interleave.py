@@ -18,6 +18,7 @@ from ...checkers.code.interleaving.search import TIME_LIMIT
 from ...support.omissions import INTERRUPTION
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
+from ..terminal.detail import is_verbose
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
     JsonOption,
@@ -36,7 +37,7 @@ EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it c
 _PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
 _FAULT = (
     "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION (unsynced writes"
-    " are lost), kill=FUNCTION or loss."
+    " are lost), kill=FUNCTION, loss or lost-answer[=FUNCTION] (to a commit)."
 )
 _WITH = "Install this release of a library in a separate folder, and run on it."
 _DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."
@@ -89,7 +90,7 @@ def command(
 def _details(report: InterleavingReport, releases: list[str]) -> Iterator[Line]:
     words = [report.program, *(f"--with={release}" for release in releases)]
     yield " ".join(words)
-    yield from report.found.lines(window().width)
+    yield from report.found.lines(window().width, whole=is_verbose())
     if report.saved is not None:
         again = ["quorate", "interleave", *words, "--schedule", str(report.saved)]
         yield to_copy("again:", shlex.join(again))

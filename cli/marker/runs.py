@@ -83,6 +83,7 @@ class TestProgram:
         self._is_cancelled = False
         self._tasks = loop._made
         loop.unread = []
+        loop.server_faults.is_in_fixture = True
         loop.scheduler.outcome = self._outcome
         if self._process != os.getpid():
             self._process = os.getpid()
@@ -201,6 +202,8 @@ class TestProgram:
         scheduler = self._loop.scheduler
         error = self._error
         is_subtest = hasattr(report, "context")  # one that is expected to fail ends nothing
+        if not is_subtest:
+            loop.server_faults.is_in_fixture = report.when != "setup"
         fails = report.failed or (report.skipped and hasattr(report, "wasxfail") and not is_subtest)
         if fails and self._failure is None and scheduler.ending is None:
             if isinstance(error, asyncio.CancelledError) and _has_cancelled(loop):

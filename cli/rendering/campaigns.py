@@ -15,6 +15,7 @@ from ...api.running.campaign_verdict import (
     coverage_line,
     decisive,
     divergence_words,
+    statement_table,
     summary,
     timeline_lines,
     value_lines,
@@ -94,6 +95,7 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     elif trace.labels or trace.meta.forbidden:
         yield Text(f"\n{steps_heading(trace)}", style="dim")
         yield partial(sketch, trace, fails=True)
+    yield from statement_table(report, group, window().width)
     yield ""
     for limit in limits_among(report.omissions):
         if limit.kind in (OmissionKind.KEPT_DATABASE, OmissionKind.SERVER_VALUE):
@@ -185,8 +187,9 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     told = f"\n{report.asked.against} {divergence_words(group, report.result)}"
     yield Text.assemble((told, "bold red"), f"; this happened {_times(group.count)}")
     yield from (f"  {line}" for line in value_lines(group, told))
-    yield from timeline_lines(group)
+    yield from timeline_lines(group, whole=True)
     if number == 0:
+        yield from statement_table(report, group, window().width, whole=True)
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)
         yield ""

@@ -23,6 +23,8 @@ from ...traces.display.contrasts import contrast
 from ...traces.display.diagram import sketch, steps_heading
 from ...traces.display.fitting import Line, clipped
 from ...traces.display.printing import printed
+from ...traces.display.statements import statement_lines
+from ...traces.statements import StatementRow
 from ...traces.trace import Outcome
 from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import ScreenSection, more, verdict, window
@@ -80,6 +82,7 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
     for note in result.notes:
         if note not in sentences(result.omissions):
             yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
+    yield from (f"  {line}" for line in _statements(result.statements, result.reason))
     if is_verbose():
         yield from (f"not checked: {limit}" for limit in limits_among(result.omissions))
     yield from _about_trace(replayed)
@@ -125,6 +128,12 @@ def _cause(replayed: FinishedReplay) -> Iterator[str]:
     cause = cause_of(loaded.model, replayed.against, loaded.instance, loaded.trace, flaws)
     for line in cause.lines:
         yield from line.described()
+    if not replayed.result.statements:
+        yield from _statements(cause.statements)
+
+
+def _statements(rows: tuple[StatementRow, ...], said: str = "") -> Iterator[str]:
+    return statement_lines(rows, window().width - 4, whole=is_verbose(), said=said)
 
 
 def _about_trace(replayed: FinishedReplay) -> Iterator[str]:

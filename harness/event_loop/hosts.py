@@ -143,6 +143,7 @@ class Hosts:
             for timer in loop._scheduled:
                 if timer._context.get(TASK_GROUP) is host:
                     timer.cancel()
+            self._stop_polling(host)
             self._stop_threads(host)
 
     def lose_power(self, host: TaskGroup, way: int) -> int:
@@ -151,6 +152,15 @@ class Hosts:
 
     def _sockets_of(self, host: TaskGroup) -> list[Any]:
         return [socket for socket in self._loop.network.open.values() if socket.group is host]
+
+    def _stop_polling(self, host: TaskGroup) -> None:
+        """Forget the host's waits for a driver's descriptor, which would be ready for ever."""
+        for loop in (self._loop, *self._loop.loops):
+            for key in [] if loop.is_closed() else [*loop._selector.get_map().values()]:
+                owners = (handle._context.get(TASK_GROUP) for handle in key.data if handle)
+                if key.fd in self._loop.descriptors.open and host in owners:
+                    loop._remove_reader(key.fd)
+                    loop._remove_writer(key.fd)
 
     def _stop_threads(self, host: TaskGroup) -> None:
         """Stop the host's own threads. A job is like a request that was sent, and goes on."""

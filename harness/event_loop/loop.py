@@ -22,6 +22,7 @@ from types import CodeType
 from typing import Any
 
 from .. import outside
+from ..servers.errors import is_disconnect
 from ..user_errors import is_own, place
 from . import threads
 from .databases import SqliteDatabases
@@ -53,6 +54,7 @@ from .scheduler import (
 )
 from .servers.connections import ServerConnections
 from .servers.descriptors import RelayedDescriptors
+from .servers.faults import ServerFaults
 from .servers.sockets import RelayingNetwork, is_remote_server, unresolved
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
@@ -169,6 +171,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.files = self.scheduler.files = FileWatcher(self)
         self.databases = self.scheduler.databases = SqliteDatabases(self)
         self.servers = ServerConnections(self)
+        self.server_faults = ServerFaults(self.servers)
         self.descriptors = RelayedDescriptors(self)
         self.drivers = DriverState()
         self.hosts.resources += self.databases, self.files, self.servers
@@ -610,5 +613,6 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
         exception=kind,
         message=first,
         raised_by=who,
+        is_disconnect=is_disconnect(error),
         has_program_line=innermost_line(lines) != IN_PYTHON,
     )

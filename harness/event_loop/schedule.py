@@ -11,8 +11,8 @@ from typing import Any, Self
 LATE = "late"
 STALL = "stall"
 SWITCH = "switch"
-FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss"
-CANCEL, RESET, PARTITION, CRASH, KILL, LOSS = FAULTS
+FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss", "lost-answer"
+CANCEL, RESET, PARTITION, CRASH, KILL, LOSS, LOST_ANSWER = FAULTS
 DEATHS = CRASH, KILL
 """The faults by which a host dies. Only in a crash does its disk FORGET anything."""
 FORGET = "forget"

@@ -58,6 +58,8 @@ class AbortReason:
     """The name of the task or thread that raised the exception."""
     has_program_line: bool = True
     """False if the traceback has only lines of Quorate and of Python's own library."""
+    is_disconnect: bool = False
+    """True if the exception only says that a connection is broken."""
 
 
 class RunAborted(BaseException):
@@ -145,6 +147,10 @@ class DelayChooser:
 
     def operation(self, key: str, host: str, /) -> ScheduleDecision | None:
         """The crash of a host between two turns, as before an operation on a file."""
+        return self._listed.get(key)
+
+    def server_fault(self, key: str, kind: str, origin: int, /) -> ScheduleDecision | None:
+        """The reset before a request to a server, or the loss of the answer to a commit."""
         return self._listed.get(key)
 
     def losses(self, changes: Mapping[str, int], /) -> list[ScheduleDecision]:

@@ -36,7 +36,7 @@ class StepwiseOrder:
         self._others = others
         self.main = Contender()
         self.watches: dict[Callable[[], float], None] = {}
-        """Called when all threads wait. Each may wake some, and gives its deadline."""
+        """Called before each choice. Each may wake some, and gives its deadline."""
         self._chosen: Contender | None = None
         self._choices = 0
 
@@ -69,6 +69,8 @@ class StepwiseOrder:
         raise RunAborted
 
     def _ready(self) -> list[Contender]:
+        for watch in self.watches:  # A connection that was closed may have freed a lock.
+            watch()
         now = self._scheduler.now
         every = (self.main, *self._others)
         return [

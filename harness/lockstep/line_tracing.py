@@ -22,10 +22,12 @@ from ...language.ir.nodes import SpecIR
 from ...language.values.labels import Label
 from ...traces.differences import state_differences
 from ...traces.partial_states import Named
+from ...traces.statements import StatementRow
 from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
 from ..event_loop.scheduler import here
+from ..event_loop.servers.recording import StatementRecorder
 from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threaded_run
 
 _STEP_LIMIT = 10.0
@@ -109,6 +111,8 @@ class LineTrace:
     has_failed: bool = False
     start: list[ExecutedLine] = field(default_factory=list)
     is_blocked: bool = False
+    statements: tuple[StatementRow, ...] = ()
+    """The requests to servers in the last of these steps."""
 
     @property
     def agrees(self) -> bool:
@@ -146,6 +150,7 @@ def trace_code_lines(
             tracer.record(None)
             threading.settrace(outer)
             found.is_blocked = run.calls.stuck and tracer.is_reading
+            found.statements = tracer.statements.rows() if tracer.statements else ()
             run.close()
             run.calls.close()
     return found
@@ -172,6 +177,8 @@ def _follow(
         found.expected = after
         found.shown = {}
         found.visits.append([])
+        if tracer.statements is not None:
+            tracer.statements.clear()
         tracer.record(found.visits[-1], after if is_watched(label) else None)
         run.take(label, before, after)
         tracer.record(None)
@@ -202,6 +209,7 @@ class LineTracer:
         self.is_reading = False
         self._step: list[ExecutedLine] | None = None
         self._session: Any = None
+        self.statements: StatementRecorder | None = None
         self._expected: Named | None = None
         self._mismatches: frozenset[Mismatch] | None = None
         self._raised: object = None
@@ -220,6 +228,8 @@ class LineTracer:
             self._session = await starting
             return self._session
 
+        if here.scheduler is not None:
+            self.statements = StatementRecorder(here.scheduler.loop, lambda: self._step is not None)
         made = self._session = self._adapter.start(parameters, flaws)
         return awaited(made) if inspect.isawaitable(made) else made
 

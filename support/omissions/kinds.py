@@ -174,6 +174,29 @@ class OmissionKind(Enum):
         "let the adapter cope with a step that stops halfway, or try real crashes with `stress`",
     )
     """A run with a crash or a cancellation inside a step ended without a verdict."""
+    UNJUDGED_LOST_ANSWER = (
+        _DOUBT,
+        "a lost answer to a commit within {} was not judged",
+        "give `project` a connection of its own, or set `lost_answers = False` in the adapter",
+    )
+    """A run in which the answer to a commit was lost ended without a verdict."""
+    REPEATED_STEP = (
+        _DOUBT,
+        "a lost answer to a commit makes these steps happen twice, which the spec allows: {}",
+        "mark the action as a `@request` if one call must take effect only once",
+    )
+    """After a lost answer, the code took a step twice that the spec may take at any time."""
+    ABANDONED_STEP = (
+        _LIMIT,
+        "the unfinished work that a lost answer to a commit leaves in these steps: {}",
+        "give the spec a crash, which is tried at the same commits",
+    )
+    ADAPTERS_COMMIT = (
+        _LIMIT,
+        "lost answers to the adapter's own commits: {}",
+        "move these statements out of the adapter if they belong to the code",
+    )
+    NO_LOST_ANSWER = _LIMIT, "no commit lost its answer: {}", "turn that fault on"
     UNSTRUCK_STEP = (
         _DOUBT,
         "no crash was tried inside these steps, as they do not call the node that they name: {}",
@@ -481,6 +504,15 @@ class OmissionKind(Enum):
     """A part of the program left the scheduler's control, or the process of some runs died."""
     CANCELLED_RUNS = _DOUBT, "{}", "catch it there, or cancel another task with cancel=FUNCTION"
     """Some runs ended early because an injected cancellation reached the main task."""
+    DISCONNECTED_RUNS = _DOUBT, "{}", "catch that error in the test, and then check the state"
+    """Each run in which a fault broke a connection to a server ended with the driver's error."""
+    SPARED_SETUP = _LIMIT, "{}", "name the code to strike, as in lost-answer=FUNCTION"
+    UNCUT_SERVER = (
+        _DOUBT,
+        "partitions do not cut connections to a database server",
+        "add the faults reset and lost-answer, which break them",
+    )
+    """Partitions were asked for, and the program uses a real server, which they do not cut off."""
     OWN_THREAD = _DOUBT, "{}", "set `threaded = True` in the adapter"
     """The code starts a thread, which was never preempted and ran until it blocked."""
     THREAD_SWITCHES = _LIMIT, "{}", "add --lines, or look for data races with another tool"

@@ -127,8 +127,8 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
     messages = item.get("messages", [])
     if not is_index(moment):
         raise fail(f"{where}, moment", "a number from 0", moment)
-    if fault not in ("", "crash", "cancel"):
-        raise fail(f"{where}, fault", '"crash", "cancel" or ""', fault)
+    if fault not in ("", "crash", "cancel", "lost-answer"):
+        raise fail(f"{where}, fault", '"crash", "cancel", "lost-answer" or ""', fault)
     if type(then) is not list or (fault == "crash" and not then):
         raise fail(f"{where}, then", "a list of steps", then)
     if type(messages) is not list or not all(type(message) is str for message in messages):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from ....harness import outside
-from ....harness.adapter import Adapter, CancellableAdapter, Control
+from ....harness.adapter import Adapter, CancellableAdapter, Control, loses_answers
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
 from ....harness.lockstep.coverage import ComparedVariableCounts
@@ -48,6 +48,8 @@ _FEWER_ON_SERVER = {CampaignStage.CRASHES: 6, CampaignStage.OVERLAPS: 2}
 """The divisors of the default counts there."""
 _IN_LARGER = 4
 """One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
+_LOSING_STEPS = 60
+"""The steps whose commits lose their answers, unless fewer crashes are asked for."""
 SECONDS = 120.0
 """The time of a search through schedules, if the campaign has no limit."""
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
@@ -175,6 +177,7 @@ class _Campaign:
     tears: int = 0
     faults: int = 0  # of the stage `crashes` alone
     cancellations: int = 0
+    lost_answers: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
     is_on_server: bool = False
     are_overlaps_late: bool = False
@@ -286,11 +289,21 @@ class _Campaign:
             for_larger = usual // _IN_LARGER if has_larger else 0
             most = given or usual - for_larger
             yield _Part(stage, shares[stage], partial(search, partial(self._in_small, stage), most))
+        # Without the transitions, it is not yet known if the code uses a server.
+        may_commit = self.is_on_server or CampaignStage.TRANSITIONS not in chosen
+        has_answers = is_open and may_commit and CampaignStage.CRASHES in chosen
+        steps = min(counts.crashes or _LOSING_STEPS, _LOSING_STEPS)
+        if has_answers:
+            in_all = partial(self._in_small, CampaignStage.TRANSITIONS)
+            yield _Part(CampaignStage.CRASHES, 1, partial(self._lose_answers, in_all, steps))
         if has_larger:
             yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
             for stage, search, given, usual in searches:
                 work = partial(search, self._in_larger, (given or usual) // _IN_LARGER)
                 yield _Part(stage, shares[stage] * 2 / _IN_LARGER, work)
+            if has_answers:
+                work = partial(self._lose_answers, self._in_larger, steps // _IN_LARGER)
+                yield _Part(CampaignStage.CRASHES, 2 / _IN_LARGER, work)
 
     def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
         """The small instances in which a stage has something to do."""
@@ -415,6 +428,33 @@ class _Campaign:
             self.crash_points.update(found.points)
             self.striking |= found.striking
             self.can_leave_unsent |= found.can_leave_unsent
+            if group is not None:
+                self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
+
+    def _lose_answers(
+        self, starts: Callable[[], list[_StartStates]], steps: int, deadline: Deadline
+    ) -> None:
+        from .overlap.lost_answers import LostAnswerTester
+
+        if not loses_answers(self.adapter):
+            why = "the adapter has `lost_answers = False`"
+            self.omissions.append(OmissionKind.NO_LOST_ANSWER.of(why))
+            return
+        for (about, instance, states), parts in self._divided(every := starts()):
+            tester = LostAnswerTester(instance, self.adapter, self.options.flaws)
+            own, options = self._allowance("lost answers", deadline, parts)
+            most = 1 + steps // len(every)
+            found, group = tester.searched(states, most, own.remaining, **options)
+            if not outside.has_relayed():
+                continue
+            self.lost_answers += found.count
+            for omission in found.omissions:
+                if omission.kind is OmissionKind.UNREPEATED_FAILURE:
+                    self.reasons.append(str(omission))
+                else:
+                    self.omissions.append(omission)
+            if found.is_late:
+                self._note_late("lost answers to commits", self.lost_answers)
             if group is not None:
                 self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
@@ -543,6 +583,7 @@ class _Campaign:
             larger=self.larger,
             tears=result.tears + self.tears,
             cancellations=self.cancellations,
+            lost_answers=self.lost_answers,
             crash_points=dict(self.crash_points),
             overlaps=overlaps,
             stages=tuple(self.ran),

@@ -234,6 +234,7 @@ class Conformance:
     17. `never_ran` has the functions of the implementation that no stage has called.
     18. `larger` is None unless that stage ran.
     19. `crash_points` counts the crashes of the stage `crashes` by the kind of their point.
+    20. `lost_answers` counts the commits whose answer was lost in that stage.
     """
 
     cover: CoverageGoal
@@ -275,6 +276,7 @@ class Conformance:
     cancellations: int = 0
     early: tuple[str, ...] = ()
     crash_points: Mapping[str, int] = field(default_factory=dict)
+    lost_answers: int = 0
 
     @property
     def tried(self) -> str:
@@ -285,6 +287,7 @@ class Conformance:
             (self.larger and self.larger.runs, str(self.larger)),
             (self.tears, counted(self.tears, "crash inside a step", "crashes inside steps")),
             (self.cancellations, counted(self.cancellations, "cancellation")),
+            (self.lost_answers, counted(self.lost_answers, "lost answer")),
             (schedules, counted(schedules, "schedule")),
         ]
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
@@ -294,7 +297,8 @@ class Conformance:
         """True if no stage has done any work."""
         runs = self.larger.runs if self.larger else 0
         schedules = self.overlaps.search.schedules if self.overlaps else 0
-        return not (self.driven or runs or self.tears or self.cancellations or schedules)
+        faults = self.tears + self.cancellations + self.lost_answers
+        return not (self.driven or runs or faults or schedules)
 
     @property
     def remarks(self) -> tuple[str, ...]:

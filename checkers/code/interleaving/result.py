@@ -18,6 +18,8 @@ from ....support.files import read_text, write_whole
 from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences
 from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
+from ....traces.display.statements import statement_lines
+from ....traces.statements import StatementEvent, StatementRow, statements_json
 from .enumeration import ThreadCoverage
 from .running import ScheduledRun
 from .timeline import table_lines
@@ -212,14 +214,32 @@ class Interleaving:
         if details[13:]:
             yield f"  and {len(details) - 13:,} more"
 
-    def course(self, width: int = 100) -> Iterator[str]:
+    def course(self, width: int = 100, *, whole: bool = False) -> Iterator[str]:
         """The delays of the failure, and its table."""
         if self.failure is not None and not self.failure.told:
             yield "the failure needs no delay and no fault"
-        yield from self.timeline(width)
+        yield from self.timeline(width, whole=whole)
+        if self.statements:
+            yield ""
+            yield from statement_lines(self.statements, width, whole=whole)
 
-    def timeline(self, width: int = sys.maxsize, *, said: str = "") -> Iterator[str]:
-        """The delays and faults of the failure that have not been `said`, and its table."""
+    @property
+    def statements(self) -> tuple[StatementRow, ...]:
+        """The statements that the failing run has sent to its servers."""
+        return self.failure.statements if self.failure else ()
+
+    @property
+    def needs_lines(self) -> bool:
+        """False if the statements tell all that the table of lines would."""
+        actors = {row.actor for row in self.statements if not row.is_main}
+        has_event = any(row.event is not StatementEvent.ANSWERED for row in self.statements)
+        has_other_waits = self.failure is not None and self.failure.has_other_waits
+        return has_other_waits or not (len(actors) > 1 or has_event)
+
+    def timeline(
+        self, width: int = sys.maxsize, *, said: str = "", whole: bool = False
+    ) -> Iterator[str]:
+        """The delays and faults of the failure that have not been `said`, and its lines."""
         if (failure := self.failure) is not None:
             told = [line for line in failure.told if line not in said]
             if told:
@@ -227,12 +247,13 @@ class Interleaving:
             yield from (f"  {line}" for line in told[:20])
             if told[20:]:
                 yield f"  and {len(told) - 20:,} more"
-            yield from ("", *table_lines(failure.rows, width)) if failure.rows else ()
+            if failure.rows and (whole or self.needs_lines):
+                yield from ("", *table_lines(failure.rows, width))
 
-    def lines(self, width: int = 100) -> Iterator[str]:
+    def lines(self, width: int = 100, *, whole: bool = False) -> Iterator[str]:
         """The result as text, after the verdict, its reason and the doubts."""
         yield from self.details()
-        yield from self.course(width)
+        yield from self.course(width, whole=whole)
         if self.failure is not None and self.schedules:
             yield f"\nfound in run {self.schedules:,}, shrunk and run twice; {self.seconds:.1f} s"
         elif self and self.max_delay:
@@ -268,6 +289,7 @@ class Interleaving:
             "details": list(ending.details) if ending else [],
             "decisions": list(failure.told) if failure else [],
             "table": [row._asdict() for row in failure.rows] if failure else [],
+            "statements": statements_json(self.statements),
             "schedules": self.schedules,
             "different_schedules": self.different,
             "seconds": self.seconds,

@@ -25,6 +25,7 @@ from ....harness.event_loop.scheduler import (
     RunAborted,
 )
 from ....support.stalls import OVERTIME, ending_within
+from ....traces.statements import StatementRow
 from .alarm import BLOCKING, SPINS, Alarm
 from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
@@ -72,6 +73,11 @@ class ScheduledRun:
     is_trivial: bool = False
     unreached: tuple[str, ...] = ()
     """The addresses among those `refused` at which a real server listens."""
+    statements: tuple[StatementRow, ...] = ()
+    has_other_waits: bool = False
+    """True if the `rows` show a change of tasks that the `statements` cannot."""
+    is_disconnected: bool = False
+    """True if the error of a connection that a fault has broken ended the program."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -178,17 +184,20 @@ def run(
     is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
     is_hurried = bool(waiting.stride or alarm.hurried)
     varying = set()
-    if scheduler.is_timed:
+    if scheduler.is_timed or loop.servers.is_used:  # Its keys and its waits may expire.
         varying.add("times")
     if is_random:
         varying.add("random values")
+    use = loop.server_faults.use
+    ending = _judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried)
+    is_disconnected = use.is_struck and ending is not None and ending.is_disconnect
     found = ScheduledRun(
         schedule=replace(
             chooser.schedule, decisions=tuple(decision for decision, _ in scheduler.taken)
         ),
-        ending=_judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried),
+        ending=None if is_disconnected else ending,
         told=tuple(told(*taken) for taken in scheduler.taken) if traced else (),
-        shape=shape._replace(operations=loop.faults.operations),
+        shape=shape._replace(operations=loop.faults.operations, servers=use),
         digest=scheduler.digest,
         seconds=time.perf_counter() - began,
         rows=tuple(table.rows) if table else (),
@@ -205,6 +214,9 @@ def run(
         processor_seconds=time.process_time() - used,
         is_trivial=scheduler.is_trivial,
         unreached=tuple(loop.network.unreached()),
+        statements=table.statements.rows() if table else (),
+        has_other_waits=table is not None and table.has_other_waits(),
+        is_disconnected=is_disconnected,
     )
     with ending_within(max(limit - found.seconds, 0) + OVERTIME):
         loop.close()

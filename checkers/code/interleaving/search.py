@@ -24,7 +24,16 @@ from ....harness import outside
 from ....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from ....harness.event_loop.plain_hosts import host_plain_functions
 from ....harness.event_loop.real_sockets import watching_first
-from ....harness.event_loop.schedule import CANCEL, DEATHS, FAULTS, PARTITION, Schedule, duration
+from ....harness.event_loop.schedule import (
+    CANCEL,
+    DEATHS,
+    FAULTS,
+    LOST_ANSWER,
+    PARTITION,
+    RESET,
+    Schedule,
+    duration,
+)
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....harness.event_loop.threads import as_program
 from ....support.errors import UsageError
@@ -144,10 +153,10 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
         kind, equals, function = str(fault).partition("=")
         if kind not in FAULTS:
             raise UsageError(f"unknown fault {kind!r}; allowed: {', '.join(FAULTS)}")
-        if equals and kind not in (CANCEL, PARTITION, *DEATHS):
+        if equals and kind not in (CANCEL, PARTITION, LOST_ANSWER, *DEATHS):
             raise UsageError(f"the fault {kind} takes no function")
         if (equals or kind in DEATHS) and not all(map(str.isidentifier, function.split("."))):
-            plain = ", or a plain one" if kind in DEATHS else ""
+            plain = ", or a plain one" if kind in (LOST_ANSWER, *DEATHS) else ""
             raise UsageError(
                 f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
             )
@@ -159,6 +168,9 @@ class _ScheduleBatchResult:
 
     runs: int = 0
     trivial: int = 0
+    broken: int = 0
+    """The runs in which a fault broke a connection to a server. It ended those `disconnected`."""
+    disconnected: int = 0
     digests: set[int] = field(default_factory=set)
     faults: Counter[str] = field(default_factory=Counter)
     omissions: Counter[Omission] = field(default_factory=Counter)
@@ -170,6 +182,8 @@ class _ScheduleBatchResult:
     def add(self, other: _ScheduleBatchResult) -> None:
         self.runs += other.runs
         self.trivial += other.trivial
+        self.broken += other.broken
+        self.disconnected += other.disconnected
         self.digests |= other.digests
         self.faults += other.faults
         self.omissions.update(other.omissions)  # it keeps those without a count
@@ -281,6 +295,8 @@ class _ScheduleSearch:
 
     def _count(self, tally: _ScheduleBatchResult, found: ScheduledRun) -> None:
         tally.runs += 1
+        tally.broken += found.shape.servers.is_struck
+        tally.disconnected += found.is_disconnected
         if found.is_trivial:
             tally.trivial += 1
         else:
@@ -553,6 +569,9 @@ class _ScheduleSearch:
             what = counted(missed, "delay or fault", "delays or faults")
             note = f"{what} of the saved run did not happen again"
             found = [OmissionKind.STALE_SCHEDULE.of(note)] if missed > 0 else []
+            if once.is_disconnected:
+                note = "the run ended early with the driver's error"
+                found.append(OmissionKind.DISCONNECTED_RUNS.of(note))
             if not saved.has_our_hashes:
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
@@ -576,6 +595,7 @@ class _ScheduleSearch:
                 slower = "runs differ within one process, so each had its own, which is slower"
                 omissions.append(OmissionKind.SAMPLE.of(slower))
             omissions += self._unreached()
+            omissions += self._of_servers(faults) if self.is_alone else ()
         elif failure is not None:  # where else threads might change no longer matters
             omissions = [
                 omission
@@ -612,6 +632,24 @@ class _ScheduleSearch:
             text = f"not every order with up to {counted(bound, 'preemption')} was tried"
             yield OmissionKind.SAMPLE.of(f"{text}: it is too large, or has timers, I/O or faults")
 
+    def _of_servers(self, faults: Mapping[str, int]) -> Iterator[Omission]:
+        """The faults that connections to servers have not met, or that no final check followed."""
+        use = self.first.shape.servers
+        if use.has_committed and LOST_ANSWER not in faults:
+            yield OmissionKind.NO_LOST_ANSWER.of(f"the fault {LOST_ANSWER} tries that")
+        if use.is_connected and PARTITION in faults and not {RESET, LOST_ANSWER} <= {*faults}:
+            yield OmissionKind.UNCUT_SERVER.of()
+        elif use.is_connected and PARTITION in faults:
+            yield from as_limits([OmissionKind.UNCUT_SERVER.of()])
+        for kind in faults:
+            if lines := ", ".join(use.spared(kind)[:_EXAMPLES]):
+                text = f"{kind} spared what seems to be set-up or a final check: {lines}"
+                yield OmissionKind.SPARED_SETUP.of(text)
+        if ended := self.tally.disconnected:
+            runs = f"{ended:,} of {counted(self.tally.broken, 'run')} with a broken connection"
+            doubt = OmissionKind.DISCONNECTED_RUNS.of(f"{runs} ended early with the driver's error")
+            yield replace(doubt, is_doubt=ended == self.tally.broken)
+
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
         """The runs that could not be judged, and the faults that never struck."""
         kinds = Counter[OmissionKind]()
@@ -621,7 +659,8 @@ class _ScheduleSearch:
                 yield replace(omission, subject=f"{runs:,} of the runs {omission.subject}")
         for kind, _, function in (fault.partition("=") for fault in self.plain.faults):
             if function and function not in self.tally.functions:
-                text = f"{function} was never started as a task, so no fault struck it"
+                why = "sent no statement" if kind == LOST_ANSWER else "was never started as a task"
+                text = f"{function} {why}, so no fault struck it"
                 yield OmissionKind.UNSTARTED_TASK.of(text)
             elif not faults[kind]:
                 yield OmissionKind.UNSTRUCK_FAULT.of(kind)

@@ -18,13 +18,16 @@ from ....harness.event_loop.schedule import (
     FORGET,
     LATE,
     LOSS,
+    LOST_ANSWER,
     PARTITION,
     STALL,
     Schedule,
     ScheduleDecision,
 )
 from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
+from ....harness.event_loop.servers.faults import ServerUse
 
+_BREAKS = 3  # of connections to servers in a run, by each kind of fault
 _CRASHES = 4  # in a run, after which none comes within a turn
 
 
@@ -37,6 +40,7 @@ class BaselineRunSize(NamedTuple):
     durations: tuple[float, ...]
     points: int = 0
     operations: int = 0
+    servers: ServerUse = ServerUse()
 
 
 class RandomDelayChooser(DelayChooser):
@@ -112,7 +116,7 @@ class RandomDelayChooser(DelayChooser):
 
     def _fault(self, key: str) -> ScheduleDecision | None:
         kind = self.chance.choice(self.kinds)
-        if kind == LOSS or not (targets := [*self.loop.faults.targets(kind)]):
+        if kind in (LOSS, LOST_ANSWER) or not (targets := [*self.loop.faults.targets(kind)]):
             return None
         seconds = self._time() if kind in (PARTITION, *DEATHS) else 0
         return self._within(key, kind, seconds, target=self.chance.choice(targets))
@@ -130,6 +134,20 @@ class RandomDelayChooser(DelayChooser):
             return None
         kind, seconds = self.chance.choice(kinds), self.chance.choice((0, self._time()))
         return self._within(key, kind, seconds, target=host)
+
+    @cached_property
+    def _server_faults(self) -> int:
+        return self.chance.choice((0, 1, 1, 1, 2))
+
+    def server_fault(self, key: str, kind: str, origin: int) -> ScheduleDecision | None:
+        """See `DelayChooser`. The program's set-up and its final checks are spared."""
+        use = self.shape.servers
+        tested = use.tested(kind)
+        struck = sum(decision.kind == kind for decision, _ in self.loop.scheduler.taken)
+        if origin < tested or struck >= _BREAKS:
+            return None
+        chance = self._server_faults / (use.chances[kind, tested] + 1)
+        return ScheduleDecision(key, kind) if self.chance.random() < chance else None
 
     def losses(self, changes: Mapping[str, int]) -> list[ScheduleDecision]:
         """See `DelayChooser`. It loses nothing, all, or some; a write may be torn."""

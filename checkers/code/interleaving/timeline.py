@@ -9,12 +9,14 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple
 
 from ....harness.event_loop.frames import Line, await_stack, is_own, program_lines, thread_stack
-from ....harness.event_loop.loop import SimulatedLoop, task_name
+from ....harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_name
 from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
+from ....harness.event_loop.servers.recording import StatementRecorder
 from ....harness.event_loop.threads import ScheduledThread
 from ....harness.user_errors import place
 
@@ -61,6 +63,20 @@ class TimelineRecorder:
         """The time at which the loop's thread last went on."""
         loop.scheduler.note, loop.scheduler.is_recorded = self._decided, True
         loop.threads.around = self._thread
+        self._main = {"callback"}
+        self.statements = StatementRecorder(
+            loop, lambda: self.open and not loop.scheduler.fault_free
+        )
+
+    def has_other_waits(self) -> bool:
+        """True if a task or thread was overtaken in a function that has sent no statement."""
+        known = self.statements.lines()
+        rows = [row for row in self.rows if row.who and row.who not in self._main]
+        last = {row.who: at for at, row in enumerate(rows)}
+        return any(
+            row.who != following.who and at < last[row.who] and (row.file, row.line) not in known
+            for at, (row, following) in enumerate(pairwise(rows))
+        )
 
     @contextmanager
     def recording(self) -> Iterator[None]:
@@ -91,6 +107,8 @@ class TimelineRecorder:
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
         task = self._task = getattr(handle._callback, "__self__", None)
         self._began, fault_free = self._scheduler.now, self._scheduler.fault_free
+        if isinstance(task, DeterministicTask) and task.is_main:
+            self._main.add(task_name(task))
         run(handle)
         began = self._began
         if fault_free or (task is not None and task is self._loop.hidden):
@@ -133,6 +151,7 @@ class TimelineRecorder:
     def _decided(self, decision: ScheduleDecision, subject: str) -> None:
         time = self._scheduler.now - self._scheduler.began
         row = TimelineRow(time, "", "", 0, told(decision, subject))
+        self.statements.note_decision(decision, row.text)
         if self._loop.threads.running is None:
             self._loop_stops()
             self.rows.append(row)

@@ -81,6 +81,7 @@ class LogEntry:
     connection: ServerConnection
     trip: RoundTrip | None = None
     blockers: tuple[ServerConnection, ...] = ()
+    is_in_transaction: bool = False
 
 
 class Gatekeeper(Protocol):
@@ -424,6 +425,7 @@ class ServerConnection:
 
     def _log(self, kind: Happening, trip: RoundTrip | None = None) -> None:
         entry = LogEntry(kind, self._scheduler.now, self, trip, self._blockers or ())
+        entry.is_in_transaction = self.session.is_in_transaction
         self._connections.log.append(entry)
 
     @property

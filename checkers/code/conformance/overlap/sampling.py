@@ -33,6 +33,7 @@ _PAIRS = 100_000  # that are looked at
 _RANKED = 30_000  # and if only few can run
 _WIDTH = 40  # steps out of one state that are paired
 _DEPENDENT = 200  # states in which steps are paired for a crash
+_OF_A_KIND = 6  # lone steps
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 _STARTS = Kind.RESTART, Kind.CRASH
 
@@ -323,6 +324,16 @@ class OverlapSampler:
                 after = steps(down[0], Kind.RESTART)
                 new = (step.label for key, step in after.items() if key not in before)
                 yield crash, *islice((label for label in new if self._after(down, label)), 1)
+
+    def lone_steps(self, most: int, fault: str) -> list[OverlapCase]:
+        """Cases of one step: a few of each kind."""
+        found = [
+            (self._kind(state, step), _Choice(state, ((step.label,),)))
+            for state in self._states.starts
+            for step in _of_nodes(self._states.firsts(state))
+        ]
+        most = min(most, _OF_A_KIND * len({kind for kind, _ in found}))
+        return [self._case(choice, fault) for choice in spread(found, self._chance)[:most]]
 
     def cancellations(self, most: int) -> list[OverlapCase]:
         """Cases of a request, with a step or a recovery of its node that is possible either way."""

@@ -1,0 +1,328 @@
+"""Lets each commit of a step succeed, and breaks its connection before the answer.
+
+The host lives on. If the spec does not explain the state, the code may merely have stopped halfway,
+which is for a crash to judge. So it is blamed only for a value that it has neither when it is
+stopped at that commit, nor when it gets the answer.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+
+from .....harness.adapter import NondeterministicStep
+from .....harness.event_loop.frames import program_frames
+from .....harness.event_loop.hosts import running_actor
+from .....harness.event_loop.resources import Moment
+from .....harness.event_loop.schedule import LOST_ANSWER, ScheduleDecision
+from .....harness.event_loop.scheduler import AbortKind, AbortReason, HostDied
+from .....harness.event_loop.servers.connections import SERVERS, RoundTrip, ServerConnection
+from .....harness.event_loop.servers.faults import is_librarys_task, watch_for_repeat
+from .....harness.event_loop.sessions import SessionDriver
+from .....harness.history import Answer, Call, CallerVariables, Fault, History, Observation
+from .....harness.user_errors import error_line, is_adapters_frame
+from .....language.ir.nodes import Kind
+from .....language.values.core import Node
+from .....support.limits import NO_DEADLINE, Deadline
+from .....support.omissions import Omission, OmissionKind
+from .....traces.differences import state_differences
+from .....traces.formatting import show, step_text
+from .....traces.partial_states import IGNORE, Named
+from .....traces.trace import Trace
+from ...interleaving import Interleaving
+from ..graph import SpecGraph
+from ..result import DivergenceGroup
+from .cases import OverlapCase
+from .halfway import is_halfway
+from .points import MOST
+from .runner import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
+from .sampling import OverlapSampler
+from .states import SampledStates, sampled
+
+_POLLS = 400  # requests after the loss, beyond which the code waits for a lock that it has itself
+
+
+@dataclass
+class LostAnswers:
+    """The number of lost answers that were judged, the cases that have `failed`, and the rest."""
+
+    count: int = 0
+    failed: list[OverlapCase] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
+    is_late: bool = False
+
+
+@dataclass
+class _Trial:
+    """A step that loses the answer to the commit at its case's moment, if that has one.
+
+    If it `stops`, the code is unwound there, and gets no error to which it could react.
+    """
+
+    subjects: TrialSubjects
+    case: OverlapCase
+    stops: bool = False
+    lasts: float = 0.0
+    """The virtual seconds that must pass before the state is read."""
+
+    commits: int = 0
+    spared: list[str] = field(default_factory=list)
+    later: list[RoundTrip] = field(default_factory=list)
+    """The code's requests after the loss."""
+    loss: str = ""
+    """The fault in words, once it has struck."""
+    seconds: float = 0.0
+    result: object = IGNORE
+    shown: Named | None = None
+    is_explained: bool = False
+    is_acknowledged: bool = False
+    is_taken_twice: bool = False
+
+    def __post_init__(self) -> None:
+        (self.step,) = self.subjects.paths.lane(self.case.states[-1], self.case.steps)
+        self._of_code: set[ServerConnection] = set()
+        """The connections whose transaction has a statement that is not the adapter's."""
+        self._is_armed = False
+
+    async def run(self, driver: SessionDriver) -> None:
+        """Take the step, and have the state judged. Raises NondeterministicStep."""
+        loop = self._loop = driver.loop
+        began = loop.scheduler.now
+        loop.servers.on_request.append(self._before_request)
+        loop.servers.loses_answer = self._loses_answer
+        await self._take_step(driver)
+        self.seconds = loop.scheduler.now - began
+        if self.lasts > self.seconds:
+            await asyncio.sleep(self.lasts - self.seconds)
+        try:
+            await self._observe(driver)
+        except NondeterministicStep:
+            raise
+        except Exception as error:  # noqa: BLE001 - it may use the connection that is broken
+            raise NondeterministicStep(f"project: {error_line(error)}") from None
+
+    async def _take_step(self, driver: SessionDriver) -> None:
+        self._is_armed = True
+        self._loop.scheduler.fault_free = False
+        try:
+            self.result = await driver.step(*self.step)
+        except (Exception, HostDied, asyncio.CancelledError):
+            if not self.loss:
+                raise
+            with suppress(Exception, HostDied):  # A worker that has died leaves its work for ever.
+                await driver.settle()
+        finally:
+            self._is_armed = False
+            self._loop.scheduler.fault_free = True
+
+    def _before_request(self, connection: ServerConnection, trip: RoundTrip) -> None:
+        if not connection.session.is_in_transaction:
+            self._of_code.discard(connection)
+        if not self._is_armed or not trip.request.is_point or running_actor() is self._loop.hidden:
+            return
+        frame = next(program_frames(sys._getframe(1)), None)
+        is_handed_over = connection.session.is_in_transaction and is_librarys_task(trip)
+        if not is_handed_over and (frame is None or not is_adapters_frame(frame)):
+            self._of_code.add(connection)
+        if self.loss:
+            self.later.append(trip)
+            if self.stops or len(self.later) > _POLLS:
+                self._unwind(connection)
+
+    def _loses_answer(self, connection: ServerConnection, trip: RoundTrip) -> bool:
+        if not self._is_armed or trip.is_observers or connection.user is self._loop.hidden:
+            return False
+        if connection not in self._of_code:
+            self.spared.append(trip.place)
+            return False
+        self.commits += 1
+        if self.commits != self.case.moment.number:
+            return False
+        step = step_text(self.step.label)
+        self.loss = f"{step} commits ({trip.place}), and {connection.server.name}'s answer is lost"
+        self._loop.scheduler.take(
+            ScheduleDecision(f"moment {self.commits}", LOST_ANSWER), self.loss
+        )
+        self._loop.on_error = lambda _: None  # Any task may die of it.
+        if not self.stops:
+            watch_for_repeat(self._loop.servers, connection, trip)
+        elif connection.user is running_actor():
+            self._unwind(connection)
+        elif isinstance(connection.user, asyncio.Task):
+            connection.user.cancel()
+        return True
+
+    def _unwind(self, connection: ServerConnection) -> None:
+        connection.break_off()
+        self._loop.servers.settle()
+        raise HostDied
+
+    async def _observe(self, driver: SessionDriver) -> None:
+        if self.stops or not self.loss:
+            self.shown = await driver.shown()
+            return
+        judge = self.subjects.judge
+        judgement, history = await observed(driver, judge, self._history(), exact=False)
+        self.shown = history.shown
+        self.is_explained = bool(judgement)
+        label = self.step.label
+        if label.kind is not Kind.REQUEST and all(type(x) is Node for _, x in label.parameters):
+            twice = self._history()  # A worker that tries again may rightly take the next job.
+            twice.add(Answer(twice.add(Call(label))))
+            self.is_taken_twice = bool(judge.judge(twice.then(Observation(self.shown))))
+
+    def _history(self) -> History:
+        """The step as an interrupted call. Only the spec's own result tells that it is done."""
+        judge = self.subjects.judge
+        label = self.step.label
+        history = self.subjects.paths.history(self.case)
+        call = history.add(Call(label, CallerVariables()))
+        answered = history.then(Answer(call, self.result))
+        has_result = judge.returns(label.action) and self.result is not IGNORE and self.result
+        self.is_acknowledged = bool(has_result and judge.judge(answered))
+        return (answered if self.is_acknowledged else history).then(Fault((call,)))
+
+    def failure(self) -> AbortReason:
+        """The end of a run whose state is wrong."""
+        assert self.shown is not None
+        commits = [trip for trip in self.later if trip.request.commits]
+        if any(trip.is_repeat for trip in self.later):
+            reaction = "the driver repeats the request by itself"
+        elif commits:
+            reaction = f"the code commits again ({commits[0].place})"
+        elif self.is_acknowledged:
+            reaction = f"the code answers {show(self.result)}"
+        else:
+            reaction = "the code handles the error"
+        found = state_differences(self.step.after, self.shown)
+        text = f"{self.loss}; {reaction}, and the value of `{fields_of(found, '` and `')}` is wrong"
+        order = ClosestOrder(self.case.steps, found).showing(self.shown)
+        return AbortReason(AbortKind.RAISED, text, LOST_ANSWER, data=order)
+
+
+@dataclass
+class LostAnswerTester(CaseRunner):
+    """Loses the answers to the commits of steps."""
+
+    def searched(
+        self,
+        spec: SpecGraph | SampledStates,
+        most: int,
+        seconds: float,
+        *,
+        seed: int = 0,
+        workers: int = 1,
+    ) -> tuple[LostAnswers, DivergenceGroup | None]:
+        """Try each commit in a sample of `most` steps out of some states."""
+        states = sampled(spec, seed)
+        cases = OverlapSampler(states, seed).lone_steps(most, LOST_ANSWER)
+        results = self._each(self._struck, cases, workers, Deadline(seconds))
+        total = LostAnswers(is_late=len(results) < len(cases))
+        for case, found in zip(cases, results, strict=False):
+            total.count += found.count
+            total.omissions += found.omissions
+            total.failed += (failed.at(case) for failed in found.failed)
+        total.omissions = [*{(x.kind, x.subject): x for x in total.omissions}.values()]
+        if self.instance.processes:
+            total.omissions.append(OmissionKind.OUT_OF_SCOPE.of("lost answers within processes"))
+        if not total.failed:
+            return total, None
+        case = min(total.failed, key=lambda failed: len(failed.labels))
+        if not states.has_shortest_ways:
+            case = self._shortened(case, lambda moved: moved in self._struck(moved).failed)
+        if (group := self._group(self._shown_again(case))) is None:
+            text = f"a lost answer within {step_text(case.steps[0])} failed, but not a second time"
+            total.omissions.append(OmissionKind.UNREPEATED_FAILURE.of(text))
+        return total, group
+
+    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
+        """Try all commits of the saved step, since a change of the code may have moved them."""
+        case = OverlapCase.of(trace)
+        (struck,) = self._each(self._struck, [case], 1, NO_DEADLINE)
+        if struck.failed:
+            found = self._shown_again(struck.failed[0].at(case))
+            return found, self._group(found)
+        for omission in struck.omissions:
+            if omission.kind is OmissionKind.UNJUDGED_LOST_ANSWER:
+                return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, str(omission))), None
+        return Interleaving(schedules=1, different=1, omissions=(*struck.omissions,)), None
+
+    def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
+        return ending.text
+
+    # -- in the workers ----------------------------------------------------------------------------
+
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+        trial = _Trial(self._subjects, case)
+        await trial.run(driver)
+        if trial.loss and not trial.is_explained:
+            driver.loop.scheduler.end(trial.failure())
+
+    def _state_after(self, trial: _Trial) -> Named:
+        """Run a trial. Raises NondeterministicStep if it comes to no state."""
+        _, ending = self._ran(trial.case, trial.run)
+        if trial.shown is None:
+            raise NondeterministicStep(self._worded(ending) if ending else "it has no state")
+        return trial.shown
+
+    def _struck(self, case: OverlapCase) -> LostAnswers:
+        """Lose the answer to each commit in turn, until one fails or the step has no more."""
+        found = LostAnswers()
+        action = case.steps[0].action
+        for number in range(1, MOST + 1):
+            trial = _Trial(self._subjects, replace(case, moment=Moment(SERVERS, number)))
+            try:
+                self._state_after(trial)
+                if trial.loss:
+                    self._judge_trial(trial, found)
+                    found.count += 1
+            except NondeterministicStep as error:
+                found.omissions.append(OmissionKind.UNJUDGED_LOST_ANSWER.of(action, str(error)))
+            if found.failed or not trial.loss:
+                found.omissions += OmissionKind.ADAPTERS_COMMIT.each(trial.spared)
+                return found
+        found.omissions.append(OmissionKind.TOO_MANY_POINTS.of(action))
+        return found
+
+    def _judge_trial(self, trial: _Trial, found: LostAnswers) -> None:
+        action = trial.step.label.action
+        if trial.is_explained:
+            return
+        if trial.is_taken_twice:
+            found.omissions.append(OmissionKind.REPEATED_STEP.of(action))
+        elif self._is_excused(trial):
+            found.omissions.append(OmissionKind.ABANDONED_STEP.of(action))
+        else:
+            found.failed.append(trial.case)
+
+    def _is_excused(self, trial: _Trial) -> bool:
+        """True if the state follows from stopping early, or from the time that a retry takes."""
+        assert trial.shown is not None
+        case = trial.case
+        plain = _Trial(self._subjects, replace(case, moment=Moment()), lasts=trial.seconds)
+        done = self._state_after(plain)
+        stopped = done
+        if not trial.is_acknowledged:
+            stopped = self._state_when_stopped(trial, plain)
+        wrong = (
+            name
+            for name, value in trial.shown.items()
+            if state_differences({name: trial.step.after.get(name, value)}, trial.shown)
+            if not is_halfway(value, stopped.get(name), done.get(name), trial.result)
+        )
+        return all(name in case.messages and self._is_unchanged(trial, name) for name in wrong)
+
+    def _state_when_stopped(self, trial: _Trial, plain: _Trial) -> Named:
+        """The state at the commit. `project` may need a connection that only a retry renews."""
+        try:
+            return self._state_after(_Trial(self._subjects, trial.case, stops=True))
+        except NondeterministicStep:
+            if plain.commits > 1 or trial.commits == 1:
+                raise
+            return trial.step.before
+
+    def _is_unchanged(self, trial: _Trial, name: str) -> bool:
+        """True if a variable is as before the step, as when a message has been put back."""
+        return not state_differences({name: trial.step.before[name]}, trial.shown or {})
