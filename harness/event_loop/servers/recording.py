@@ -9,6 +9,7 @@ from types import CodeType
 from typing import Any
 
 from ....support.files import from_here
+from ....support.passwords import without_passwords
 from ....traces.statements import StatementEvent, StatementRow
 from ..frames import program_frames
 from ..schedule import FAULTS, LOST_ANSWER, ScheduleDecision
@@ -132,7 +133,7 @@ class StatementRecorder:
         )
         if entry.kind not in (Happening.ANSWERED, Happening.WAITS):
             return row
-        text = request.text
+        text = without_passwords(request.text)
         row = replace(
             row,
             text=text if len(text) <= _LONGEST else f"{text[:_LONGEST]}…",
@@ -145,7 +146,7 @@ class StatementRecorder:
             return replace(row, blockers=tuple(filter(None, map(numbers.get, entry.blockers))))
         return replace(
             row,
-            outcome=request.outcome,
+            outcome=without_passwords(request.outcome),
             has_failed=request.has_failed,
             commits=request.commits,
             rolls_back=request.rolls_back,
