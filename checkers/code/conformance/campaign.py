@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from ....harness import outside
-from ....harness.adapter import Adapter, CancellableAdapter, Control, loses_answers
+from ....harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
 from ....harness.lockstep.coverage import ComparedVariableCounts
@@ -241,6 +241,10 @@ class _Campaign:
 
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
         self.is_on_server = outside.has_relayed()
+        if self.is_on_server and is_threaded(self.adapter):
+            from ....harness.event_loop.intercepting import wrap_all_locks
+
+            wrap_all_locks()  # also those of the modules that the steps have imported
         later = list(self._later_parts())
         for at, (stage, weight, work) in enumerate(later, 1):
             if outside.has_connected():  # Workers would disturb each other on that server.

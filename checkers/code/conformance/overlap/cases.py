@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from operator import methodcaller
@@ -156,6 +156,25 @@ class LabelFollower:
         for label in labels:
             states = [after for state in states for _, after in self._next(state, label)]
         return list(map(self.named, states))
+
+    def walk(self, state: State, actions: Collection[str], most: int) -> list[Label]:
+        """Some steps that change the state, with many different actions. Time goes first."""
+        labels = list[Label]()
+
+        def rank(step: tuple[Label, State]) -> tuple[bool, int]:
+            label, _ = step
+            times = sum(earlier.action == label.action for earlier in labels)
+            return label.kind is not Kind.TIMEOUT or times >= most // 2, times
+
+        for _ in range(most):
+            every = self._semantics(methodcaller("successors", state))
+            steps = [(x.label, x.target) for x in every if not isinstance(x.target, Trap)]
+            steps = [(x, after) for x, after in steps if x.action in actions and after != state]
+            if not steps:
+                break
+            label, state = min(steps, key=rank)
+            labels.append(label)
+        return labels
 
     def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a path."""

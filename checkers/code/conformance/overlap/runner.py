@@ -22,7 +22,12 @@ from .....harness.adapter import (
     is_threaded,
     loses_power,
 )
-from .....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
+from .....harness.event_loop.intercepting import (
+    intercepting,
+    number_newer_classes,
+    wrap_all_locks,
+    wrap_all_locks_once,
+)
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment
@@ -36,6 +41,7 @@ from .....harness.event_loop.scheduler import (
 )
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from .....harness.history import History, Observation
+from .....harness.outside import has_relayed
 from .....harness.servers.protocols import DATABASE_LIBRARIES
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
@@ -213,7 +219,9 @@ class CaseRunner(ABC):
         def share(first: int) -> list[R]:
             self._deadline = deadline
             with intercepting():
-                if self._threaded:
+                if self._threaded and has_relayed():
+                    wrap_all_locks_once()  # The campaign has done it, for all its forks.
+                elif self._threaded:
                     wrap_all_locks()
                 gc.disable()  # `_ran` collects at fixed points
                 gc.freeze()

@@ -28,6 +28,7 @@ from .....harness.history import (
     History,
     Reboot,
 )
+from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.servers.protocols import is_database_library
 from .....harness.user_errors import error_line, raised_by_code
 from .....language.ir.nodes import Kind
@@ -52,7 +53,9 @@ from .runner import (
     lane_name,
     observed,
 )
+from .states import steered_actions
 
+_WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
 _CONNECTION_ERRORS = "OperationalError", "InterfaceError", "ConnectionError", "PendingRollbackError"
 Differences = tuple[FieldDiff, ...]
@@ -374,23 +377,50 @@ class CrashInStep(FaultTrial):
         is_undone = len(judgement.order) == len(self._then)
         if is_undone and self.victim.has_unheard_reply and self._lasting:
             self.doubts.append(OmissionKind.UNHEARD_REPLY.of(label.action))
-        if self._is_after or not judgement.is_exact or not self._ends(*judgement.order, label):
+        if self._is_after or not judgement.is_exact:
             return
-        self._order = *judgement.order, label
-        self._text += ", the step is taken again"
+        self._order = judgement.order
+        if not is_undone and self._is_between_commits:
+            await self._walk_on()
+        elif self._ends(*self._order, label):
+            self._text += ", the step is taken again"
+            if await self._agrees_on(label) and is_undone:
+                await self._survive_a_crash()
+
+    @property
+    def _is_between_commits(self) -> bool:
+        """True if the crash has followed a commit to a server, and has prevented another."""
+        struck = self.case.moment
+        commits = [moment.at for moment in self.probe.moments if moment.is_at_commit]
+        return struck in commits[:-1]
+
+    async def _walk_on(self) -> None:
+        """The step only looks done. Others may show what it lacks, such as a key's expiry."""
+        instance = self.subjects.instance
+        actions = {x.name for x in instance.ir.actions if x.kind not in BY_ENVIRONMENT}
+        _, state = self._paths.taken(self._start, self._order)[-1]
+        for label in self._paths.walk(state, actions - steered_actions(instance), _WALK):
+            self._text += f", then {step_text(label)}"
+            judgement = await self._agrees_on(label)
+            if not judgement or judgement.order != self._order:
+                break
+
+    async def _agrees_on(self, label: Label) -> Judgement | None:
+        """Take one more step. Return the judgement, if the code has taken it as the spec does."""
+        self._order = *self._order, label
         try:
             await self.driver.step(*self._lane(*self._order)[-1])
         except StepBlocked as blocked:
             self._diverge(f"and it is blocked: {blocked}")
-        except Exception as error:  # The adapter may not expect the step twice.
+        except Exception as error:  # The adapter may not expect the step after half of one.
             if self._is_cut_off(error):
                 raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
         else:
             self._history.add(Answer(self._history.add(Call(label))))
-            if await self._observe("and the state is not the spec's") and is_undone:
-                await self._survive_a_crash()
+            return await self._observe("and the state is not the spec's")
+        return None
 
 
 class CrashInRestart(FaultTrial):

@@ -1,0 +1,60 @@
+"""Ways to move a coin, as plain functions and as methods, with and without `await`."""
+
+import psycopg
+
+READ = "SELECT coins FROM jars WHERE side = 'left'"
+TAKE = "UPDATE jars SET coins = {} WHERE side = 'left'"
+PUT = "UPDATE jars SET coins = coins + 1 WHERE side = 'right'"
+PUT_BACK = "UPDATE jars SET coins = coins + 1 WHERE side = 'left'"
+TAKE_BACK = "UPDATE jars SET coins = coins - 1 WHERE side = 'right' AND coins > 0"
+
+
+def move(url, lock="FOR UPDATE", if_skipped=False, is_split=False):
+    with psycopg.connect(url) as connection:
+        row = connection.execute(f"{READ} {lock}").fetchone()
+        if row is None:
+            return if_skipped
+        if not row[0]:
+            return False
+        connection.execute(TAKE.format(row[0] - 1))
+        try:
+            if is_split:
+                connection.commit()
+        finally:
+            connection.execute(PUT)
+            connection.commit()
+        return True
+
+
+def move_back(url, locks_first):
+    with psycopg.connect(url) as connection:
+        if locks_first:
+            connection.execute(f"{READ} FOR UPDATE")
+        if connection.execute(TAKE_BACK).rowcount:
+            connection.execute(PUT_BACK)
+
+
+class Mover:
+    def __init__(self, url):
+        self.url = url
+
+    async def move(self, lock="FOR UPDATE", is_split=False):
+        async with await psycopg.AsyncConnection.connect(self.url) as connection:
+            (coins,) = await (await connection.execute(f"{READ} {lock}")).fetchone()
+            if not coins:
+                return False
+            await connection.execute(TAKE.format(coins - 1))
+            try:
+                if is_split:
+                    await connection.commit()
+            finally:
+                await connection.execute(PUT)
+                await connection.commit()
+            return True
+
+
+def lead(url, number):
+    """Return an idle connection that holds a lock, once that is free."""
+    connection = psycopg.connect(url, autocommit=True)
+    connection.execute("SELECT pg_advisory_lock(%s)", (number,))
+    return connection
