@@ -115,7 +115,7 @@ class OmissionKind(Enum):
         _LIMIT,
         (
             "a second crash during the recovery from half a step; crashes midway through a long"
-            " loop, or where the code does not await, change a file or commit to SQLite"
+            " loop, or where the code does not await, change a file or use a database"
         ),
         "let a fake store await in each write",
     )

@@ -7,6 +7,7 @@ from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
+from operator import attrgetter
 from typing import NamedTuple
 
 from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
@@ -25,6 +26,7 @@ from .....traces.formatting import show, step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
+from ...stages import CRASHES
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
@@ -65,7 +67,7 @@ class _StruckStep(NamedTuple):
     probe: StepProbe | None
     runs: list[_FaultRun]
     doubts: list[Omission]
-    is_alone: bool = False
+    is_decisive: bool = False
 
     @property
     def node(self) -> InferredNode:
@@ -82,6 +84,7 @@ class CrashTester(CaseRunner):
     """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
 
     _probe: StepProbe = field(default_factory=StepProbe)
+    _harmless_so_far: set[str] = field(default_factory=set)
 
     def searched(
         self,
@@ -94,7 +97,7 @@ class CrashTester(CaseRunner):
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
         """Try about `most` faults of each kind, in a sample of the steps out of some states."""
         states = sampled(spec, seed)
-        steps = -(-most // 3)
+        steps = -(-(max(most, CRASHES) if has_relayed() else most) // 3)
         sampler = OverlapSampler(states, seed, concurrent=self._concurrent)
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
@@ -102,8 +105,9 @@ class CrashTester(CaseRunner):
         if has_relayed():
             trials = ranked(self._trials(cases))[: -(-most // _IN_GROUP)]
             cases = [case for case, _ in trials]
-            found = self._each(self._struck_at, trials, workers, Deadline(seconds), _is_decisive)
-            if any(map(_is_decisive, found)):
+            is_decisive = attrgetter("is_decisive")
+            found = self._each(self._struck_at, trials, workers, Deadline(seconds), is_decisive)
+            if any(map(is_decisive, found)):
                 del cases[len(found) :]
         else:
             found = self._each(self._struck, cases, workers, Deadline(seconds))
@@ -233,14 +237,26 @@ class CrashTester(CaseRunner):
 
     def _struck_at(self, trial: _Trial) -> _StruckStep:
         case, places = trial
-        return self._struck(case, places.among)
+        struck = self._struck(case, places.among)
+        return struck._replace(is_decisive=self._is_decisive(case, struck))
+
+    def _is_decisive(self, case: OverlapCase, struck: _StruckStep) -> bool:
+        """True for a failure that no other case can show to be harmless, or a wrong guess."""
+        failed = [run for run in struck.runs if _has_failed(case, run, ()) and not run.callees]
+        if not failed or case.lanes[1:] or struck.node.is_holder:
+            return False
+        if any(run.half is None for run in failed):
+            return True
+        if case.actions not in self._harmless_so_far:  # To find that out is a search.
+            self._harmless_so_far.update(self._harmless([(case, run) for run in failed]))
+        return case.actions not in self._harmless_so_far
 
     def _struck(
         self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
     ) -> _StruckStep:
         """Run a case for each of its moments, or for some."""
         probe, ending = self._probed(case)
-        struck = _StruckStep(probe, [], [], is_alone=not case.lanes[1:])
+        struck = _StruckStep(probe, [], [])
         if probe is None:
             assert ending is not None
             if ending.signature == BLOCKS:
@@ -341,13 +357,6 @@ def _has_failed(case: OverlapCase, run: _FaultRun, harmless: Container[str]) -> 
         return False
     may_be_half = run.half is not None or bool(case.lanes[1:])
     return not (may_be_half and case.steps[0].action in harmless)
-
-
-def _is_decisive(struck: _StruckStep) -> bool:
-    """True for a failure that no other case can show to be harmless, or a wrong guess."""
-    failed = (run for run in struck.runs if run.ending not in (None, *_UNJUDGED))
-    is_plain = any(run.half is None and not run.callees for run in failed)
-    return is_plain and struck.is_alone and not struck.node.is_holder
 
 
 def _plainness(case: OverlapCase) -> tuple[int, ...]:

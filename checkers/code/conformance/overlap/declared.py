@@ -297,8 +297,7 @@ class HostProber:
         return frame.f_locals.get("self") is self._driver.session
 
     def _end_stretch(self) -> None:
-        self._current.changed.update(self._changes.since_last())
-        self._stretches.append(self._current)
+        self._stretches.append(self._current._replace(changed=self._changes.since_last()))
 
 
 def _thinned(moments: Sequence[StepMoment]) -> list[StepMoment]:

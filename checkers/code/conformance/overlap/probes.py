@@ -117,39 +117,62 @@ def with_commits(moments: Sequence[StepMoment]) -> list[StepMoment]:
 
 
 class StateChanges:
-    """Finds the variables that change between two looks, within a turn of the loop."""
+    """Finds the variables that change between two looks, within a turn of the loop.
+
+    If `project` has to wait, the session's own attributes stand in for the state. They also do
+    during a transaction on a server. Its changes are later added to the set of the first such look.
+    """
 
     def __init__(self, driver: SessionDriver) -> None:
         self._driver = driver
         self._session = driver.session
-        self.can_project = bool(projected(self._session))
-        self._first = self._shown = self._look()
+        self._shown = projected(self._session)
+        self.can_project = bool(self._shown)
+        self._has_stand_ins = not self.can_project or driver.loop.servers.is_used
+        self._first = self._own = self._attributes()
+        self._unseen: set[str] | None = None
 
-    def _look(self) -> Named:
-        """The state. If `project` has to wait, the session's own attributes stand in for it."""
-        if self.can_project:
-            return projected(self._session)
-        own = getattr(self._session, "__dict__", {}).items()
-        return {name: copy(x) if isinstance(x, CONTAINERS) else x for name, x in own}
+    def _attributes(self) -> Named:
+        """Their names begin with a dot, unlike those of variables."""
+        own = getattr(self._session, "__dict__", {}).items() if self._has_stand_ins else ()
+        return {f".{name}": copy(x) if isinstance(x, CONTAINERS) else x for name, x in own}
 
     def since_last(self) -> set[str]:
         """The names that have changed. `variables` translates them."""
-        last = self._shown
-        self._shown = self._look() or last
-        return {name for name, value in self._shown.items() if value != last.get(name)}
+        shown = projected(self._session) if self.can_project else {}
+        variables = _changed(self._shown, shown)
+        self._shown = shown or self._shown
+        if not self._has_stand_ins:
+            return variables
+        last = self._own
+        self._own = self._attributes()
+        if shown and self._unseen is None:
+            return variables
+        attributes = _changed(last, self._own)
+        if self._unseen is None:
+            self._unseen = attributes
+        elif shown:
+            self._unseen |= variables
+            self._unseen = None
+        return attributes
 
     async def variables(self, names: set[str]) -> frozenset[str]:
         """The variables behind some names: those that change with the attributes."""
-        if self.can_project:
-            return frozenset(names)
+        plain = frozenset(name for name in names if not name.startswith("."))
+        if self.can_project and plain == names:
+            return plain
         own = getattr(self._session, "__dict__", {})
         now = dict(own)
         shown = other = await self._driver.shown()
-        own.update({name: self._first[name] for name in names & self._first.keys()})
+        own.update({name[1:]: self._first[name] for name in names & self._first.keys()})
         with suppress(Exception):
             other = await self._driver.shown()
         own.update(now)
-        return frozenset(name for name, value in shown.items() if value != other.get(name))
+        return plain | _changed(other, shown)
+
+
+def _changed(before: Named, after: Named) -> set[str]:
+    return {name for name, value in after.items() if value != before.get(name)}
 
 
 class UnsplitWaits:

@@ -241,13 +241,22 @@ class StepProber:
             inner = {key for key in gone if before[key][0] > 0}
             holders = {key for key, held in parts.items() if held & inner}
         alive = before.keys() - gone - holders if gone else set()
-        if self._lone.is_on_server:  # The server survives. Code that merely leads there does not.
-            is_kept = any(not _is_fake(own.ran[key]) for key in alive & own.called)
-            alive = {key for key, (_, held) in before.items() if _is_fake(held)} - gone
-            if not (mine or holders or is_kept) and _is_named(case):
-                mine = set(own.ran)
+        if senders := self._senders():
+            is_survivors = not alive.isdisjoint(own.called & senders)
+            if not (mine or holders or is_survivors) and _is_named(case):
+                mine = set(own.ran)  # Such code needs no objects that a restart replaces.
+            # An object that merely leads to the server is no service of its own.
+            kept = before.keys() - gone - holders - senders
+            alive = {key for key in kept if is_own(module_file(type(before[key][1]).__module__))}
             mine = mine - alive or mine
         return _Node(mine or holders, alive, before, is_holder=bool(holders))
+
+    def _senders(self) -> set[int]:
+        """The objects whose calls have led to round trips, but for those of the adapter."""
+        stacks = [owners for _, owners in self._trips]
+        for moment, waiting in zip(self._moments, self._waiting, strict=True):
+            stacks += waiting if moment.is_at_server else ()
+        return {id(x) for stack in stacks for x in stack if not _is_adapters(type(x).__module__)}
 
     def _without_node(
         self, case: OverlapCase, own: _CallWatcher, node: _Node, use: FileUse
@@ -503,11 +512,6 @@ def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
 @cache
 def _is_adapters(module: str) -> bool:
     return module in sys.modules and is_adapters_module(vars(sys.modules[module]))
-
-
-def _is_fake(owner: object) -> bool:
-    """True for an object of a class that the adapter defines."""
-    return _is_adapters(type(owner).__module__)
 
 
 def _is_programs(kind: type) -> bool:

@@ -115,7 +115,7 @@ class OverlapSampler:
         choices = sorted((x for _, x in islice(self._pairs(), _RANKED)), key=attrgetter("state"))
         kinds = (((choice.kinds, _shared_arguments(choice.lanes)), choice) for choice in choices)
         trials = []
-        for choice in spread(kinds, self._chance)[: 20 * most]:
+        for choice in spread(kinds, self._chance)[: _RANKED // 4]:
             actions = tuple(label.action for lane in choice.lanes for label in lane)
             rank = self._rank(choice)
             likeness = actions, choice.kinds, _shared_arguments(choice.lanes)

@@ -22,9 +22,7 @@ JARS = "CREATE TABLE jars (side text, coins int); INSERT INTO jars VALUES ('left
 @pytest.fixture
 def tested(quorate, database, monkeypatch):
     shutil.copytree(HERE / "jars", ".", dirs_exist_ok=True)
-    monkeypatch.setenv(
-        "QUORATE_COUNTS", by_depth("crashes=6,schedules=6", "crashes=60,schedules=24")
-    )
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=6,schedules=10")
     monkeypatch.setenv("JARS_URL", database(JARS))
     monkeypatch.setattr("quorate.api.running.conform.cause_of", lambda *_: DivergenceCause())
 

@@ -25,9 +25,9 @@ class Session:
         return Host(name) if self.adapter.hosts else nullcontext()
 
     def boot(self):
-        self.mover = jar_code.Mover(self.adapter.url)
-        if self.adapter.hosts:
-            with self.host():
+        with self.host():
+            self.mover = jar_code.Mover(self.adapter.url)
+            if self.adapter.hosts:
                 self.leaders.append(jar_code.lead(self.adapter.url, 1))
 
     def reboot(self):
