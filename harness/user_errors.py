@@ -157,6 +157,7 @@ def _imported(module: dict[str, Any]) -> Iterator[ModuleType]:
             yield sys.modules[value.__module__]
 
 
+@cache
 def place(file: str, line: int | None) -> str:
     """Format a line of a file, without its folder."""
     return f"{Path(file).name}:{line}"

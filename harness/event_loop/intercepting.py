@@ -552,9 +552,7 @@ class _SimulatedPoll:
 
 
 def _number(fd: Any) -> int:
-    with suppress(AttributeError):
-        fd = fd.fileno()
-    return int(fd)
+    return int(fd.fileno() if hasattr(fd, "fileno") else fd)
 
 
 def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:

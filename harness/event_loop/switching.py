@@ -21,9 +21,10 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
 
+from ..servers.protocols import is_database_library
 from ..user_errors import is_foreign, is_own
 from .scheduler import here
-from .threads import SimulatedLock, local
+from .threads import SimulatedLock, ThreadScheduler, local
 
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
 """The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""
@@ -46,11 +47,13 @@ _OPERATIONS: dict[type, str] = {
     " set_exception set_running_or_notify_cancel",
 }
 _POOLS = Future, ThreadPoolExecutor
-_CACHING = {
-    "/sqlalchemy/": "sqlalchemy.dialects.postgresql",
-    "/django/": "django.db.backends.postgresql",
-    "/asgiref/local.py": "django.db.backends.postgresql",
+_QUEUES = queue.Queue, vars(queue)["_PySimpleQueue"]
+_BACKENDS = {
+    "sqlalchemy": "sqlalchemy.dialects.postgresql",
+    "django": "django.db.backends.postgresql",
+    "asgiref.local": "django.db.backends.postgresql",
 }
+"""For the packages of an ORM, the module that shows that it uses a server."""
 _STORES = {
     f"{how}_{what}"
     for how in ("STORE", "DELETE")
@@ -123,10 +126,11 @@ def operations() -> Iterator[tuple[type, str, Any]]:
     """The methods that synchronize threads, each with a replacement that has points."""
     for owner, names in _OPERATIONS.items():
         for name in names.split():
-            yield owner, name, _with_points(getattr(owner, name), of_pool=owner in _POOLS)
+            yield owner, name, _with_points(getattr(owner, name), owner)
 
 
-def _with_points(real: Any, *, of_pool: bool) -> Any:
+def _with_points(real: Any, owner: type) -> Any:
+    of_pool = owner in _POOLS
     is_heeding = of_pool and real.__name__ in _HEEDING
 
     @wraps(real)
@@ -141,8 +145,11 @@ def _with_points(real: Any, *, of_pool: bool) -> Any:
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
             return real(*args, **options)
-        if _guards_a_cache(file):
-            return real(*args, **options)
+        if owner not in _QUEUES and _is_servers_library(sys._getframe(1), threads):
+            result = real(*args, **options)
+            if _frees_connection(args[0], real.__name__, threads):
+                threads.point()
+            return result
         threads.point(is_moment=False)
         result = real(*args, **options)
         threads.point()
@@ -151,9 +158,31 @@ def _with_points(real: Any, *, of_pool: bool) -> Any:
     return operation
 
 
-def _guards_a_cache(file: str) -> bool:
-    """True within an ORM on PostgreSQL. It takes many locks only in the first run of a process."""
-    return any(part in file and module in sys.modules for part, module in _CACHING.items())
+def _is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:
+    """True within a driver or an ORM on a real server, where the round trips are the points.
+
+    An ORM counts before it connects, since it takes many locks only in a process's first run.
+    """
+    module = frame.f_globals.get("__name__", "")
+    if threads.scheduler.loop.servers.is_used and is_database_library(module):
+        return True
+    return _backend_of(module) in sys.modules
+
+
+@cache
+def _backend_of(module: str) -> str | None:
+    return _BACKENDS.get(module) or _BACKENDS.get(module.partition(".")[0])
+
+
+def _frees_connection(lock: object, operation: str, threads: ThreadScheduler) -> bool:
+    """Follow a library's lock. True if it is released, and was held during a round trip.
+
+    Only there can another thread come between two statements on a shared connection.
+    """
+    logged = len(threads.scheduler.loop.servers.log)
+    if operation in ("acquire", "__enter__"):
+        threads.locked_at[id(lock)] = logged
+    return operation in ("release", "__exit__") and threads.locked_at.get(id(lock), logged) < logged
 
 
 def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], Any]:
@@ -171,7 +200,10 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
         code = frame.f_code
         if not (is_own(code.co_filename) or id(code) in _REWRITING):
             return inner
-        lines = points(code)
+        return of_program(frame, inner)
+
+    def of_program(frame: FrameType, inner: Any) -> Any:
+        lines = points(frame.f_code)
         back = frame.f_back
         is_within = (
             back and is_own(back.f_code.co_filename) and back.f_lineno in points(back.f_code)

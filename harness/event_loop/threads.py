@@ -45,6 +45,7 @@ from .scheduler import (
     here,
     unscheduled,
 )
+from .servers.tracing import untraced
 from .stepwise import Contender, StepwiseOrder
 
 THREAD_PREFIX = "thread "
@@ -130,6 +131,8 @@ class ThreadScheduler:
         self.deadlock: tuple[str, ...] = ()
         """The lines of all threads when that function was found to wait for ever."""
         self.service: ThreadedService | None = None
+        self.locked_at: dict[int, int] = {}
+        """By the `id` of a driver's lock, the length of the servers' log when it was taken."""
         self.is_main_waiting = False
         self.is_peeking = False
         self._imports = len(_IMPORTS)
@@ -479,12 +482,8 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
             continue
         threads.is_main_waiting = True
         try:
-            if threads.stepwise is not None:
-                threads.stepwise.run_others(until, deadline)
-            elif passed:
-                threads.on_pass()
-                scheduler.advance(deadline)
-            scheduler.complete()
+            make_pass = _untraced_pass if scheduler.loop.servers.is_used else _pass
+            make_pass(threads, until, deadline, is_first=not passed)
         except Deadlocked as error:
             if threads.is_plain:  # at once: on its way out it releases locks
                 threads.deadlock = tuple(threads.waiting())
@@ -496,6 +495,21 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
     if host is not None and host.dead:
         raise HostDied
     return True
+
+
+def _pass(
+    threads: ThreadScheduler, until: Callable[[], object], deadline: float, *, is_first: bool
+) -> None:
+    """Let all else go on once, while the loop's thread waits."""
+    if threads.stepwise is not None:
+        threads.stepwise.run_others(until, deadline)
+    elif not is_first:
+        threads.on_pass()
+        threads.scheduler.advance(deadline)
+    threads.scheduler.complete()
+
+
+_untraced_pass = untraced(_pass)
 
 
 def _mortal_host() -> TaskGroup | None:

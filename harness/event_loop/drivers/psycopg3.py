@@ -13,6 +13,7 @@ from functools import partial
 from typing import Any
 
 from ..scheduler import NEVER
+from ..servers.tracing import untraced
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 
@@ -95,6 +96,7 @@ def _using(loop: Any, real: Any, connection: Any, /, *args: Any, **options: Any)
     return real(connection, *args, **options)
 
 
+@untraced
 def _waiting(loop: Any, real: Any, connection: Any, steps: Any, *args: Any, **options: Any) -> Any:
     if connection.closed and getattr(steps, "__name__", "") == "_rollback_gen":
         return real(connection, steps, *args, **options)  # A finalizer may be asking.
@@ -124,6 +126,7 @@ def _older_origin(connection: Any) -> Origin:
     return older_origin(_options(connection), pgconn.socket, query, is_encrypted=pgconn.ssl_in_use)
 
 
+@untraced
 def _renew(loop: Any, connection: Any, origin: Origin) -> None:
     """Give a connection the session of a new one until the run ends. Its own is left untouched."""
     psycopg = sys.modules["psycopg"]

@@ -27,6 +27,7 @@ from ..frames import responsible_line
 from ..hosts import running_actor
 from ..resources import Point, PointKind
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
+from .tracing import untraced
 
 __tracebackhide__ = True  # for pytest
 
@@ -93,6 +94,22 @@ class Gatekeeper(Protocol):
         """Return a gate, which is closed while it is `held`; None lets it pass."""
 
 
+class _OutsideRun:
+    """Like `unscheduled`, and ends the run on Unschedulable. A generator takes thrice as long."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+        self._outer = here.scheduler
+
+    def __enter__(self) -> None:
+        here.scheduler = None
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        here.scheduler = self._outer
+        if isinstance(error, Unschedulable):
+            self._scheduler.escape(str(error))
+
+
 class ServerConnections:
     """See `Resource`."""
 
@@ -118,6 +135,7 @@ class ServerConnections:
         self._timer: asyncio.TimerHandle | None = None
         self._deadline = math.inf
 
+    @untraced
     def connect(self, protocol: WireProtocol, address: Address, client: Client) -> ServerConnection:
         """Begin a connection."""
         if (stepwise := self.loop.threads.stepwise) is not None:
@@ -171,17 +189,9 @@ class ServerConnections:
             if connection.host is host:
                 connection.host = None
 
-    @contextmanager
-    def really(self) -> Iterator[None]:
+    def really(self) -> _OutsideRun:
         """Talk to the servers, outside the run."""
-        scheduler = here.scheduler
-        here.scheduler = None
-        try:
-            yield
-        except Unschedulable as error:
-            self.scheduler.escape(str(error))
-        finally:
-            here.scheduler = scheduler
+        return _OutsideRun(self.scheduler)
 
     def settle(self) -> None:
         """Let the servers work until each request is answered, or waits."""
@@ -209,6 +219,7 @@ class ServerConnections:
         self._timer = self._timer or self.loop.call_at(due, int, context=Context())
         return math.inf
 
+    @untraced
     def end(self) -> None:
         """Close all connections, and give back the databases."""
         for connection in [*self.open]:
@@ -275,6 +286,7 @@ class ServerConnection:
         is_declared = self.host is not None and self.host.is_called
         return self.host is host or (not is_declared and getattr(self.user, "group", None) is host)
 
+    @untraced
     def send(self, data: bytes, *, blocks: bool) -> None:
         """Take bytes from the program, in the task or thread that sends them.
 
@@ -433,6 +445,7 @@ class ServerConnection:
         """True if the client neither waits for an answer nor is in a transaction."""
         return not (self._unanswered or self._in_flight["answer"] or self.session.is_in_transaction)
 
+    @untraced
     def close(self) -> None:
         """Note that the program has closed its end. What it has sent still arrives."""
 

@@ -1,0 +1,146 @@
+"""Times a scheduled run on a real server, with its reset, beside the same statements alone.
+
+python -m quorate.benchmarks.scheduling.servers [--runs N] [--transfers N]
+
+Two clients make transfers between accounts. Without Quorate nothing is reset. The clients either
+connect in each run, or keep their connections, as a global pool does.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import math
+import statistics
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from typing import Any
+
+import psycopg
+import redis
+
+from ...checkers.code.interleaving.running import run
+from ...harness import postgres_url, redis_url
+from ...harness.event_loop.intercepting import intercepting
+from ...harness.event_loop.schedule import Schedule
+from ...harness.event_loop.scheduler import DelayChooser
+from ...harness.event_loop.threads import as_program
+
+CLIENTS = range(2)
+ROUNDS = 5
+SCHEMA = """
+    CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL);
+    CREATE TABLE entries (id bigserial PRIMARY KEY, account int REFERENCES accounts);
+    INSERT INTO accounts VALUES (0, 0), (1, 0);
+"""
+TRANSFER = (
+    "SELECT balance FROM accounts WHERE id = %s FOR UPDATE",
+    "UPDATE accounts SET balance = balance + 1 WHERE id = %s",
+    "INSERT INTO entries (account) VALUES (%s)",
+)
+
+
+def _migrate(url: str) -> None:
+    with psycopg.connect(url) as connection:
+        connection.execute(SCHEMA)
+
+
+def _in_threads(client: Callable[[int], None]) -> None:
+    with ThreadPoolExecutor(len(CLIENTS)) as pool:
+        list(pool.map(client, CLIENTS))
+
+
+def programs(transfers: int) -> dict[str, Callable[[], Any]]:
+    """The workloads by name."""
+    database = postgres_url(schema=_migrate)
+    store = redis_url()
+    kept = [psycopg.connect(database) for _ in CLIENTS]
+    shared = redis.Redis.from_url(store)
+
+    def on_postgres(connection: psycopg.Connection[Any], account: int) -> None:
+        for _ in range(transfers):
+            for statement in TRANSFER:
+                connection.execute(statement, [account])
+            connection.commit()
+
+    def connecting(account: int) -> None:
+        with psycopg.connect(database) as connection:
+            on_postgres(connection, account)
+
+    async def awaiting(account: int) -> None:
+        async with await psycopg.AsyncConnection.connect(database) as connection:
+            for _ in range(transfers):
+                for statement in TRANSFER:
+                    await connection.execute(statement, [account])
+                await connection.commit()
+
+    async def in_tasks() -> None:
+        await asyncio.gather(*map(awaiting, CLIENTS))
+
+    def on_redis(client: redis.Redis, account: int) -> None:
+        for _ in range(transfers):
+            client.set(f"lock:{account}", "mine", nx=True, ex=30)
+            client.get(f"balance:{account}")
+            client.incr(f"balance:{account}")
+            client.rpush("entries", account)
+            client.delete(f"lock:{account}")
+
+    def connecting_to_redis(account: int) -> None:
+        with redis.Redis.from_url(store) as client:
+            on_redis(client, account)
+
+    return {
+        "psycopg, threads": partial(_in_threads, connecting),
+        "psycopg, threads, one row": partial(_in_threads, lambda _: connecting(0)),
+        "psycopg, threads, kept connections": partial(
+            _in_threads, lambda n: on_postgres(kept[n], n)
+        ),
+        "psycopg, tasks": in_tasks,
+        "redis-py, threads": partial(_in_threads, connecting_to_redis),
+        "redis-py, threads, kept connections": partial(_in_threads, partial(on_redis, shared)),
+    }
+
+
+def _alone(program: Callable[[], Any]) -> None:
+    if asyncio.iscoroutine(result := program()):
+        asyncio.run(result)
+
+
+def _scheduled(program: Callable[[], Any]) -> None:
+    ran = run(as_program(program), DelayChooser(Schedule()), patience=math.inf, limit=60)
+    if ran.ending is not None:
+        raise SystemExit(ran.ending.text)
+
+
+def _milliseconds(work: Callable[[], None], runs: int) -> float:
+    """The mean real time of a run, since the server's work counts too."""
+    work()
+    began = time.perf_counter()
+    for _ in range(runs):
+        work()
+    return (time.perf_counter() - began) / runs * 1000
+
+
+def main() -> None:
+    """Print a row for each workload, with the medians of alternating rounds."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--runs", type=int, default=30, help="runs in a round")
+    parser.add_argument("--transfers", type=int, default=5, help="transfers of each client")
+    given = parser.parse_args()
+    print("| workload | alone | scheduled | ratio |\n| --- | --- | --- | --- |")
+    for name, program in programs(given.transfers).items():
+        alone = []
+        scheduled = []
+        for _ in range(ROUNDS):
+            alone.append(_milliseconds(partial(_alone, program), given.runs))
+            with intercepting():
+                scheduled.append(_milliseconds(partial(_scheduled, program), given.runs))
+        theirs = statistics.median(alone)
+        ours = statistics.median(scheduled)
+        print(f"| {name} | {theirs:.1f} ms | {ours:.1f} ms | {ours / theirs:.2f} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
