@@ -113,7 +113,7 @@ class Lease(Session):
         time.sleep(30)
 
     def project(self):
-        return {"is_taken": self.client.ttl("lease") > 0}
+        return {"is_taken": bool(self.client.exists("lease"))}
 
 
 class Queue(Session):
@@ -127,7 +127,7 @@ class Queue(Session):
         self.client.lmove("taken", "ready")
 
     def project(self):
-        return {"is_taken": bool(self.client.exists("taken"))}
+        return {"is_taken": not self.client.exists("ready")}
 
 
 @pytest.mark.parametrize("session", [Lease, *when_deep(Queue)])
