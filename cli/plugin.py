@@ -64,8 +64,19 @@ def pytest_runtest_logreport(report: pytest.TestReport | pytest.CollectReport) -
         return
     masked = passwords.without_passwords
     report.sections = [(title, masked(text)) for title, text in report.sections]
-    if report.failed and masked(report.longreprtext) != report.longreprtext:
-        report.longrepr = masked(report.longreprtext)
+    if report.failed:
+        report.longrepr = _with_texts(report.longrepr, masked)
+
+
+def _with_texts(part: Any, change: Callable[[str], str]) -> Any:
+    """Change each string in a part of a report."""
+    if isinstance(part, str):
+        return change(part)
+    if type(part) in (list, tuple):
+        return type(part)(_with_texts(item, change) for item in part)
+    if hasattr(part, "toterminal"):
+        vars(part).update({name: _with_texts(item, change) for name, item in vars(part).items()})
+    return part
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from ...support.keeper import family
+from ...support.omissions import OmissionKind
 from ...support.stalls import excused
+from ..outside import OutsideRecord, current_record, note_omission
 from .contract import Address
 from .turns import turn
 
@@ -24,8 +26,14 @@ class Database:
 class Provider(Protocol):
     """Stands behind a URL that Quorate has given out. Its contexts raise Unschedulable."""
 
+    function: str
+    """The name of the function that has given the URL."""
+
     def serves(self, asked: Database) -> bool:
         """True for the database of the URL."""
+
+    def is_written(self) -> bool:
+        """True if the database of the URL is known to have changed since the set-up."""
 
     def lend(self, asked: Database, run: object) -> AbstractContextManager[Database]:
         """A database in the initial state that only this run uses."""
@@ -40,6 +48,8 @@ reset_in_place: list[Provider] = []
 partly_provided: set[Address] = set()
 """Named servers whose other databases no run may touch."""
 _setup_bans = 0
+_examined: dict[Provider, OutsideRecord | None] = {}
+_USED_IN_PLACE = "used in place"  # a file in the family's folder
 
 
 def provider_of(asked: Database) -> Provider | None:
@@ -52,8 +62,14 @@ def leased(asked: Database, run: object = None) -> AbstractContextManager[Databa
 
     Leases with the same `run` lead to the same server.
     """
-    provider = provider_of(asked)
-    return in_turn(asked) if provider is None else provider.lend(asked, run)
+    if (provider := provider_of(asked)) is None:
+        return in_turn(asked)
+    if _examined.get(provider) is not current_record():
+        _examined[provider] = current_record()
+        with excused():
+            if provider.is_written() and not (family().folder / _USED_IN_PLACE).exists():
+                note_omission(OmissionKind.WRITTEN_OUTSIDE_RUNS.of(provider.function))
+    return provider.lend(asked, run)
 
 
 @contextmanager
@@ -73,6 +89,7 @@ def lease_in_place() -> ExitStack:
     """Reset the databases for an unscheduled session, and hold them until the result is closed."""
     with ExitStack() as held, excused():
         held.enter_context(turn(family().folder.name))
+        (family().folder / _USED_IN_PLACE).touch()
         for provider in reset_in_place:
             held.enter_context(provider.in_place())
         return held.pop_all()

@@ -548,6 +548,12 @@ class OmissionKind(Enum):
         "compute such a value in the program, and pass it to the server",
     )
     """Real time or chance in a server can turn the verdict, even a failure."""
+    WRITTEN_OUTSIDE_RUNS = (
+        _DOUBT,
+        "no run sees what was written outside the runs to the database of {}",
+        "if runs need it, write it in the schema, in `start`, or in a fixture of the function",
+    )
+    """Each run gets a database in the initial state, and not the one that the URL names."""
     KEPT_SCHEMA = (
         _DOUBT,
         "the verdict may depend on SQL in a database that Quorate may not change: {}",
@@ -743,6 +749,7 @@ class Omission:
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
 TURNING_FAILURES = frozenset(
     {
+        OmissionKind.WRITTEN_OUTSIDE_RUNS,
         OmissionKind.KEPT_SCHEMA,
         OmissionKind.DATED_ROWS,
         OmissionKind.UNCONTROLLED_SERVER,

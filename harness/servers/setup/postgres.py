@@ -41,7 +41,9 @@ os.register_at_fork(after_in_child=_resetters.clear)
 class PostgresProvider:
     """See `Provider`. Those of a family that have the same key share their databases."""
 
+    function = "postgres_url"
     _plan: ResetPlan | None
+    _first_marks: Marks | None
 
     def __init__(self, server: str | None, key: str, driver: str | None) -> None:
         """Raises UsageError."""
@@ -71,7 +73,7 @@ class PostgresProvider:
                 draft = saved.with_suffix(".new")
                 draft.write_bytes(facts)
                 draft.rename(saved)
-        self._plan, stored_sql = pickle.loads(saved.read_bytes())
+        self._plan, self._first_marks, stored_sql = pickle.loads(saved.read_bytes())
         own_schemas[self._name] = stored_sql()
         known_servers[cluster.address] = PostgresServer
 
@@ -85,22 +87,32 @@ class PostgresProvider:
     def _freeze(self) -> bytes:
         """Make the template, and pickle its facts. Without a plan, each run gets a new copy."""
         plan = None
+        marks = None
         with closing(self._cluster.connect(self._name, **SETTINGS)) as backend:
             disconnect(backend, "datname = current_database()")
             stored_sql = control_schema(backend)
             with suppress(ServerError, NeedsCopy):
                 made = ResetPlan(backend)
                 made.prepare(backend)
-                self._save(self._name, made.marks(backend))
+                marks = made.marks(backend)
+                self._save(self._name, marks)
                 plan = made
         with closing(self._cluster.connect()) as admin:
             disconnect(admin, f"datname = '{self._name}'")
         self._cluster.create(self._template, self._name)
-        return pickle.dumps((plan, stored_sql))
+        return pickle.dumps((plan, marks, stored_sql))
 
     def serves(self, asked: Database) -> bool:
         """See `Provider`. The name is random, so it is enough however the host is spelt."""
         return asked.name == self._name
+
+    def is_written(self) -> bool:
+        """See `Provider`."""
+        if self._plan is not None:
+            with suppress(*FAILURES), closing(self._cluster.connect(self._name, **SETTINGS)) as own:
+                self._plan.prepare(own)
+                return self._plan.marks(own) != self._first_marks
+        return False
 
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:

@@ -86,6 +86,8 @@ class _Target:
 class ThrowawayRedis:
     """See `Provider`. Each run has a whole server, with all its databases and settings."""
 
+    function = "redis_url"
+
     def __init__(self) -> None:
         """Raises UsageError."""
         self.url = kept(redis_server)
@@ -98,6 +100,12 @@ class ThrowawayRedis:
     def serves(self, asked: Database) -> bool:
         """See `Provider`."""
         return asked.address == self._named.address
+
+    def is_written(self) -> bool:
+        """See `Provider`."""
+        with suppress(OSError, ReplyError), closing(self._named.connect()) as client:
+            return b"keys=" in client.call("INFO", "keyspace")
+        return False
 
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:
@@ -136,11 +144,14 @@ class ThrowawayRedis:
 class NamedRedis:
     """See `Provider`. Only the named database is ours, so the runs take turns."""
 
+    function = "redis_url"
+
     def __init__(self, url: str) -> None:
         """Raises UsageError."""
         self.url = url
         self._named = _Target(url)
-        kept(claimed, url)
+        self._channel = kept(claimed, url)
+        self._was_lent = family().folder / self._channel
         self._aliases = self._named.aliases()
         partly_provided.update(self._aliases)
         known_servers.update(dict.fromkeys(self._aliases, RedisServer))
@@ -149,10 +160,19 @@ class NamedRedis:
         """See `Provider`."""
         return asked.address in self._aliases and asked.name == self._named.database.name
 
+    def is_written(self) -> bool:
+        """See `Provider`. Once a run or another command has had it, its keys may be theirs."""
+        with suppress(OSError, ReplyError), closing(self._named.connect()) as client:
+            has_keys = client.call("DBSIZE")
+            is_alone = client.call("PUBSUB", "NUMSUB", self._channel)[1] == 1
+            return bool(has_keys and is_alone and not self._was_lent.exists())
+        return False
+
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:
         """See `Provider`."""
         with in_turn(asked):
+            self._was_lent.touch()
             self._named.clear(encode("FLUSHDB"))
             yield asked
 
@@ -162,11 +182,11 @@ class NamedRedis:
 
 
 @contextmanager
-def claimed(url: str) -> Iterator[None]:
+def claimed(url: str) -> Iterator[str]:
     """Take an empty database for the commands of this user and machine. Raises UsageError.
 
-    A claim is a subscription, so it is no key and ends with its process. The last command to
-    leave empties the database.
+    A claim is a subscription to the channel that is given, so it is no key and ends with its
+    process. The last command to leave empties the database.
     """
     target = _Target(url)
     prefix = f"quorate:claim:{target.database.name}:"
@@ -188,7 +208,7 @@ def claimed(url: str) -> Iterator[None]:
     except (OSError, ReplyError) as error:
         raise UsageError(f"cannot use {target.problem(error)}") from None
     try:
-        yield
+        yield channel
     finally:
         with suppress(OSError), turn(channel), closing(holder):  # The server may be gone.
             holder.call("UNSUBSCRIBE")

@@ -5,9 +5,10 @@ import subprocess
 
 import pytest
 
-from quorate.harness import postgres_url, redis_url
+from quorate.harness import outside, postgres_url, redis_url
 from quorate.harness.servers.setup import throwaway
 from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
 from quorate.tests.depth import sample
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 
@@ -104,3 +105,15 @@ def test_a_missing_server_gets_the_command_that_installs_it(server, monkeypatch)
 def test_a_run_may_only_ask_for_what_is_set_up(redis_database):
     assert scheduled(redis_url) == redis_database
     assert "at the top" in scheduled_run(lambda: postgres_url(name="late")).ending.text
+
+
+@pytest.mark.usefixtures("intercepted")
+def test_a_write_outside_the_runs_is_named(database, monkeypatch):
+    monkeypatch.setattr("quorate.harness.servers.leases._USED_IN_PLACE", "by no other test")
+    url = database("CREATE TABLE a (outside int)")
+    for expected in ([], [OmissionKind.WRITTEN_OUTSIDE_RUNS]):
+        with outside.recording() as record:
+            assert scheduled(lambda: rows_of(url)) == []
+        assert [doubt.kind for doubt in record.doubts()] == expected
+        with psycopg.connect(url) as link:
+            link.execute("INSERT INTO a VALUES (1)")
