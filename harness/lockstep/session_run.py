@@ -284,7 +284,7 @@ class SessionRun:
         self.background = BackgroundTasks()
         self.has_raised = False
         self._session: Session | None = None
-        self._databases: ExitStack | None = None
+        self._databases = ExitStack()
         # Protocol checks are slow, so look up the per-step methods once.
         self._settles: ReportsQuiescence | None = None
         self._reports: ReportsEffects | None = None
@@ -307,7 +307,11 @@ class SessionRun:
         """Make the session; its state, which is the initial one."""
         if reason := model_mismatch(self._adapter, self._variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
-        self._lease_databases()
+        if leases.reset_in_place and self._adapter.control is not Control.SCHEDULED:
+            try:
+                self._databases = leases.lease_in_place()
+            except Unschedulable as error:
+                raise ReplayStopped(Outcome.INCONCLUSIVE, str(error)) from None
         self.background.enter()
         with leases.without_setup():
             own = made = self._call("start", lambda: self._made(parameters, flaws))
@@ -326,14 +330,6 @@ class SessionRun:
         self._settle("the start")
         self._snapshots = self._results.start(initial) if self._results else []
         return self._compare(initial, tuple)
-
-    def _lease_databases(self) -> None:
-        """A scheduled session gets its databases when it connects. Any other needs them now."""
-        if leases.reset_in_place and self._adapter.control is not Control.SCHEDULED:
-            try:
-                self._databases = leases.lease_in_place()
-            except Unschedulable as error:
-                raise ReplayStopped(Outcome.INCONCLUSIVE, str(error)) from None
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
         if isinstance(self._adapter, ExternalAdapter):
@@ -548,14 +544,8 @@ class SessionRun:
 
     def close(self) -> str:
         """Close the session. Return an error message, or "" on success."""
-        try:
-            return self._close_session()
-        finally:
-            if self._databases is not None:
-                self._databases.close()
-
-    def _close_session(self) -> str:
         if self.calls.stuck:
+            self._databases.close()
             return "the session did not answer and was left behind, not closed"
         session = self._session
         self._session = None
@@ -578,6 +568,7 @@ class SessionRun:
             self.background.leave()
             with suppress(ReplayStopped):  # cancelled tasks end now, not within the next session
                 self._wait(0, lambda: False)
+            self._databases.close()
         return ""
 
     def _given(self) -> Session:

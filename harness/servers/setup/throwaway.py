@@ -11,7 +11,6 @@ import secrets
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -102,7 +101,7 @@ def redis_server(password: str = "") -> Iterator[str]:
 
 
 def _missing(server: str, debian: str, homebrew: str, variable: str) -> UsageError:
-    command = f"brew install {homebrew}" if sys.platform == "darwin" else f"apt install {debian}"
+    command = f"brew install {homebrew}" if shutil.which("brew") else f"apt install {debian}"
     return UsageError(
         f"{server} is not installed: run `{command}`, or set {variable} to the URL of a server"
     )

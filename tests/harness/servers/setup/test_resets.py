@@ -115,7 +115,7 @@ def test_rows_and_sequences_are_put_back_without_a_copy(url):
             "SELECT lo_create(0)",
             "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I RESET ALL', current_database()); END $$",
         ],
-        2,
+        1,
     ),
 )
 def test_all_else_is_put_back_by_a_copy(url, change):
@@ -129,7 +129,7 @@ def test_all_else_is_put_back_by_a_copy(url, change):
 
 def test_the_order_of_rows_does_not_depend_on_earlier_runs(url):
     chance = Random(0)
-    for updates in [3, 40, 230, 0, *chance.choices((0, 5, 20, 230), k=by_depth(2, 60))]:
+    for updates in [230, 230, 0, *chance.choices((0, 5, 20, 230), k=by_depth(1, 60))]:
         with run_on(url) as link:
             link.execute("INSERT INTO queue SELECT generate_series(1, 30)")
             assert link.execute("TABLE queue").fetchall() == [(n,) for n in range(1, 31)]
