@@ -20,6 +20,7 @@ _CHANGES = {
     "sqlalchemy.dialects.postgresql": "sqlalchemy.changes",
     "django.db.utils": "django.connection_changes",
     "django.utils.asyncio": "django.guard_changes",
+    "anyio._backends._asyncio": "anyio.changes",
     "asgiref.sync": "django.asgiref_changes",
 }
 """For a library's module, the function of this package that lists its `Changes`."""

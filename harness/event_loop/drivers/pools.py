@@ -98,6 +98,15 @@ def psycopg_changes(module: Any) -> Changes:
             taking_back="putconn",
             has_lent=lambda pool, connection: getattr(connection, "_pool", None) is pool,
         )
+        yield in_runs(kind, "run_task", _unless_shrinking)
+    for scheduler in (module.pool.Scheduler, module.pool_async.AsyncScheduler):
+        yield scheduler, "EMPTY_QUEUE_TIMEOUT", None
+
+
+def _unless_shrinking(_: Any, real: Any, pool: Any, task: Any) -> None:
+    """A pool that looks for idle connections again and again would never let a run rest."""
+    if type(getattr(task, "task", None)).__name__ != "ShrinkPool":
+        real(pool, task)
 
 
 def _psycopg_copy(kind: Any, loop: Any, pool: Any) -> Any:
