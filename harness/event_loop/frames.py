@@ -103,6 +103,14 @@ def is_database_frame(frame: FrameType) -> bool:
     return is_database_library(frame.f_globals.get("__name__", ""))
 
 
+def is_pool_worker(lines: list[Line]) -> bool:
+    """True for a worker of psycopg's or of anyio's pool that runs no other code."""
+    foreign = [frame for frame, _ in lines if is_foreign(frame.f_code.co_filename)]
+    if [frame.f_code.co_qualname for frame in foreign] == ["WorkerThread.run"]:
+        return not program_lines(lines)
+    return {frame.f_globals.get("__package__") for frame in foreign} == {"psycopg_pool"}
+
+
 def function_name(qualified: str) -> str:
     """A function's name without the functions that it is defined in."""
     return qualified.rpartition("<locals>.")[2]

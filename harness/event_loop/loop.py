@@ -14,7 +14,7 @@ import warnings
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from contextvars import Context
+from contextvars import Context, copy_context
 from dataclasses import dataclass
 from operator import attrgetter
 from select import POLLIN, POLLOUT
@@ -34,6 +34,7 @@ from .frames import (
     await_stack,
     function_name,
     innermost_line,
+    is_pool_worker,
     program_lines,
     responsible_line,
 )
@@ -499,6 +500,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         alive = (task for task in self.tasks if not task.done() and self.faults.lives(task))
         named = attrgetter("label") if by_function else task_name
         lines = {named(task): await_stack(task.get_coro()) for task in alive}
+        lines = {name: found for name, found in lines.items() if not is_pool_worker(found)}
         mine = {name: found for name, found in lines.items() if program_lines(found)}
         mine = mine or {name: at for name, at in lines.items() if innermost_line(at) != IN_PYTHON}
         tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
@@ -531,7 +533,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 task._log_destroy_pending = False
                 # Its clean-up may make coroutines, which nothing awaits any more.
                 with warnings.catch_warnings(action="ignore"), suppress(BaseException):
-                    task.get_coro().close()
+                    copy_context().run(task.get_coro().close)  # What it sets would outlive the run.
         self.descriptors.end()
         self.drivers.at_end.close()
         self.servers.end()

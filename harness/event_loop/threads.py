@@ -30,6 +30,7 @@ from .frames import (
     caller,
     function_name,
     innermost_line,
+    is_pool_worker,
     program_lines,
     thread_stack,
 )
@@ -225,6 +226,7 @@ class ThreadScheduler:
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
         busy = (thread for thread in self.alive.values() if thread.name and not thread.is_held)
+        busy = (thread for thread in busy if not is_pool_worker(thread.stack()))
         line = caller() if self.is_plain and self.is_main_waiting else IN_PYTHON
         main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
         return [*main, *(f"{thread.name} ({innermost_line(thread.stack())})" for thread in busy)]

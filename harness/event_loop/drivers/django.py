@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 from types import SimpleNamespace
@@ -15,6 +16,7 @@ from ...user_errors import is_foreign
 from .. import threads
 from ..hosts import running_actor
 from ..scheduler import here
+from .pools import PoolCopies
 from .runs import Changes, has_crashed, in_runs, running_process
 
 __tracebackhide__ = True  # for pytest
@@ -40,6 +42,16 @@ def asgiref_changes(module: Any) -> Changes:
         bound = partial(real, *args, **options)
         return threads.call_plain(bound) if _is_in_plain_method(loop) else bound()
 
+    def executor(_: Any) -> Any:
+        """The one thread for synchronous code. Hosts that shared it could never race."""
+        if here.scheduler is None or "django.db.backends.postgresql" not in sys.modules:
+            return shared
+        loop = here.scheduler.loop
+        copies = loop.drivers.of(shared, PoolCopies, running_process(loop))
+        return copies.current(loop, shared, lambda *_: ThreadPoolExecutor(1))
+
+    shared = module.SyncToAsync.single_thread_executor
+    yield module.SyncToAsync, "single_thread_executor", property(executor)
     yield in_runs(module.AsyncToSync, "__init__", call)
     yield in_runs(module.AsyncToSync, "__call__", call)
 

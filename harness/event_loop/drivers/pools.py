@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import copy
 import inspect
+import queue
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -101,6 +102,8 @@ def psycopg_changes(module: Any) -> Changes:
         yield in_runs(kind, "run_task", _unless_shrinking)
     for scheduler in (module.pool.Scheduler, module.pool_async.AsyncScheduler):
         yield scheduler, "EMPTY_QUEUE_TIMEOUT", None
+    if module.pool.Queue is not queue.Queue:
+        yield module.pool.Queue, "get", queue.Queue.get  # Its own wakes to notice Ctrl-C.
 
 
 def _unless_shrinking(_: Any, real: Any, pool: Any, task: Any) -> None:

@@ -21,6 +21,7 @@ from typing import Any, NamedTuple, cast
 from .....harness.adapter import StepRefused
 from .....harness.event_loop import threads
 from .....harness.event_loop.frames import is_database_frame
+from .....harness.event_loop.hosts import running_actor
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
@@ -410,7 +411,7 @@ class _CallWatcher:
                 self.ran.update((id(owner), owner) for owner in owners)
                 self.called.update(id(owner) for owner in owners[:1] if _can_be_node(owner))
                 thread = threads.local.thread
-                running = asyncio.current_task() if thread is None else thread.task or thread
+                running = running_actor() if thread is None else thread.task or thread
                 is_applying = bool(frames) and running is task()
                 within = tuple(dict.fromkeys(map(id, owners))) if is_applying else None
                 if servers.is_used and within:  # Each look costs round trips.

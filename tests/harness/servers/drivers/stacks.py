@@ -205,6 +205,31 @@ def django(url):
     return withdraw
 
 
+def django_async(url):
+    return (
+        pytest.importorskip("asgiref.sync")
+        .sync_to_async(django(url), thread_sensitive=False)
+        .__call__
+    )
+
+
+def fastapi(url):
+    app = pytest.importorskip("fastapi").FastAPI()
+    httpx = pytest.importorskip("httpx")
+    blocking = sqlalchemy("psycopg2", url)
+
+    @app.post("/")
+    def endpoint(amount: int, *, lock: bool = False, pause: int = 0):
+        return blocking(amount, lock=lock, pause=pause)
+
+    async def withdraw(amount, **options):
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(app)) as client:
+            answer = await client.post("http://localhost/", params={"amount": amount, **options})
+        return answer.json()
+
+    return withdraw
+
+
 STACKS = {
     "psycopg": partial(plain, "psycopg"),
     "psycopg-pool": psycopg_pool,
@@ -218,4 +243,6 @@ STACKS = {
     "sqlalchemy-async-psycopg": partial(sqlalchemy_async, "psycopg"),
     "sqlalchemy-asyncpg": partial(sqlalchemy_async, "asyncpg"),
     "django": django,
+    "django-async": django_async,
+    "fastapi": fastapi,
 }
