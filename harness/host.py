@@ -16,7 +16,7 @@ __tracebackhide__ = True  # for pytest
 class Host:
     """A process of your system. Call its code inside `with Host(name):`.
 
-    The host owns the tasks, threads, timers, sockets, files and connections to SQLite that this
+    The host owns the tasks, threads, timers, sockets, files and database connections that this
     code starts or opens. Two `Host` objects with the same name are the same host, and the name
     may be a node of the spec. Without `Control.SCHEDULED`, a host does nothing.
     """

@@ -14,8 +14,8 @@ from collections.abc import Callable, Collection, Iterator
 from contextvars import Context
 from typing import Any, NamedTuple
 
-from ..user_errors import is_foreign, is_own
-from .frames import Line, await_stack, is_database_frame
+from ..user_errors import is_adapters_frame, is_foreign, is_own
+from .frames import Line, await_stack, is_database_frame, program_frames
 from .hosts import detach, host_of, task_of
 from .loop import SimulatedLoop
 from .resources import Moment, Point, PointKind
@@ -71,6 +71,8 @@ class StepMoments:
         """The round trip, while its moment is told of."""
         self.stops_jobs = True
         """False if only the threads of a service stop at round trips, since a crash holds those."""
+        self.has_blocked_loop = False
+        """True if the code has made a round trip in the loop's own thread, without a moment."""
         self._stops = deque[TripStop]()
         self._kept = deque[TripStop]()
         self._trips = Counter[str]()
@@ -106,6 +108,8 @@ class StepMoments:
         else:
             can_stop = not blocks
         if not can_stop:
+            if not all(map(is_adapters_frame, program_frames(sys._getframe(1)))):
+                self.has_blocked_loop |= not isinstance(user, ScheduledThread)
             return None
         where = f"{connection.server.name} ({trip.place})"
         point = Point(PointKind.WRITE, REQUESTS, f"before a request to {where}")

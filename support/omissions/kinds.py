@@ -286,6 +286,12 @@ class OmissionKind(Enum):
         "set `threaded = True` in the adapter if the code blocks, or let fake stores await",
     )
     """No step waited while another one began, so no race was tested."""
+    BLOCKING_REQUEST = (
+        _DOUBT,
+        "no race was tested between the requests that these steps make with a blocking driver: {}",
+        "set `threaded = True` in the adapter, and call the code from an `apply` without `async`",
+    )
+    """A step blocks the event loop while it uses a server, so no other step ran in between."""
     UNRUN_STAGE = _DOUBT, "stages that could not run: {}", _SCHEDULE
     """A selected stage of the campaign cannot run with this adapter."""
     OPEN_TRANSACTION = (

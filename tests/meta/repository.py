@@ -113,6 +113,7 @@ NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 PROJECTS = (
     "cli/scaffolding/template",
     "benchmarks/projects",
+    "tests/checkers/code/conformance/payouts",
     "benchmarks/scheduling/programs",
     "examples",
 )

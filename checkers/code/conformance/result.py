@@ -365,7 +365,8 @@ class Conformance:
             yield OmissionKind.UNSCHEDULED.of(crashes, detail)
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
-            yield OmissionKind.UNINTERRUPTED.of()
+            if all(x.kind is not OmissionKind.BLOCKING_REQUEST for x in self.left_out):
+                yield OmissionKind.UNINTERRUPTED.of()
         elif overlaps is None or not overlaps.cases:
             yield OmissionKind.NO_OVERLAP.of()
         else:

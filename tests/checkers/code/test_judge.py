@@ -12,6 +12,7 @@ from quorate.harness.history import (
     Answer,
     Call,
     CallerVariables,
+    Contention,
     Fault,
     History,
     Observation,
@@ -248,3 +249,25 @@ def test_even_a_step_that_changes_nothing_can_leave_a_half():
 def test_answers_are_judged_without_an_observation_too(result, is_right):
     history = History({"balance": 1, "cached": 0}, events=[Call(step("double")), Answer(0, result)])
     assert bool(Judge(observable(instantiate(Account))).judge(history)) is is_right
+
+
+@pytest.mark.parametrize(
+    ("end", "is_contended", "overlaps", "is_explained"),
+    [
+        (Answer(0, None), True, True, True),
+        (Refusal(0), True, True, True),
+        (Answer(0, None), False, True, False),
+        (Answer(0, None), True, False, False),
+        (Answer(0, 2), True, True, False),
+        (Answer(0), True, True, False),
+    ],
+)
+def test_a_call_that_gives_way_is_no_step_unless_it_claims_one(
+    end, is_contended, overlaps, is_explained
+):
+    call = Call(step("deposit"))
+    events = [call, call, end, Answer(1, 2)] if overlaps else [call, end, call, Answer(2, 2)]
+    if is_contended:
+        events.append(Contention(0))
+    history = History({"balance": 1, "cached": 0}).then(*events, Observation({"balance": 2}))
+    assert bool(Judge(observable(under_cpython(Account))).judge(history)) is is_explained

@@ -33,7 +33,6 @@ def remedy(log: Sequence[LogEntry]) -> str:
     if not (failed and failed[-1].trip and failed[-1].trip.request.is_contended):
         return ""
     return (
-        f"{failed[-1].connection.server.name} gave up the request because of the other step: avoid"
-        " the conflict or retry the transaction, or let the adapter raise `StepRefused` if clients"
-        " are meant to try again"
+        "avoid the conflict, retry the transaction, or let the adapter raise `StepRefused`:"
+        f" {failed[-1].connection.server.name} gives up one of two conflicting requests"
     )

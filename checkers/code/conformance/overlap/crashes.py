@@ -402,7 +402,8 @@ def _guesses(results: Results) -> Iterator[Omission]:
             known = names.setdefault(case.then[0].action, set())
             known.update(f"`{name.rpartition('.')[2]}`" for name in struck.node.classes)
     for crash, classes in names.items():
-        for node in sorted(classes) or ["the session itself"]:
+        nameless = "all code that a step calls" if has_relayed() else "the session itself"
+        for node in sorted(classes) or [nameless]:
             yield OmissionKind.INFERRED_NODE.of(f"{node} in {crash}")
 
 

@@ -45,7 +45,7 @@ class CrashPlaces(IntEnum):
 
     COMMITS = 1
     REQUESTS = 6
-    LINES = 16
+    LINES = 24
 
     def among(self, moments: Sequence[StepMoment]) -> list[StepMoment]:
         """The moments of this group. The first has the end, and all of a step without a server."""
@@ -56,7 +56,13 @@ class CrashPlaces(IntEnum):
                 return CrashPlaces.COMMITS
             return CrashPlaces.REQUESTS if moment.is_at_server else CrashPlaces.LINES
 
-        return [moment for moment in with_commits(moments) if group(moment) is self]
+        return [moment for moment in with_commits(_distinct(moments)) if group(moment) is self]
+
+
+def _distinct(moments: Sequence[StepMoment]) -> list[StepMoment]:
+    """The moments without those in a line that has the moments of a round trip."""
+    lines = {moment.awaits[:-1] for moment in moments if moment.is_at_server and moment.awaits}
+    return [x for x in moments if x.is_at_server or not x.awaits or x.awaits not in lines]
 
 
 def step_rank(changes: int) -> float:
@@ -73,7 +79,7 @@ def pair_rank(first: SampledStep, second: SampledStep, *, interfere: bool) -> fl
         return rank
     if interfere:
         return rank * 1.2
-    if set(first.changes).isdisjoint(second.changes):
+    if first.changes and set(first.changes).isdisjoint(second.changes):
         rank *= 2
     return rank * (1.5 if have_same_argument else 2)
 
@@ -85,7 +91,7 @@ def meeting_ranks(moments: Sequence[StepMoment]) -> Iterator[tuple[float, StepMo
     there two steps can go through the same statements side by side.
     """
     has_requests = any(moment.is_at_server for moment in moments)
-    for moment in moments:
+    for moment in _distinct(moments):
         if moment.at.resource == REQUESTS:
             is_first = moment.at.number == 1
             yield 8 if is_first else 1, moment

@@ -27,10 +27,12 @@ from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import CallerVariables
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
+from .....harness.outside import note_omission
 from .....harness.servers.protocols import is_database_library
 from .....harness.user_errors import is_adapters_module, is_foreign, is_own
 from .....language.base.sources import module_file
 from .....language.ir.nodes import Kind
+from .....support.omissions import OmissionKind
 from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
@@ -165,6 +167,8 @@ class StepProber:
         """The moments at which another step can begin: not while it would reach a dead node."""
         if self.step.label.kind not in BY_ENVIRONMENT:
             await self._lone.run()
+            if self._lone.moments.has_blocked_loop:
+                note_omission(OmissionKind.BLOCKING_REQUEST.of(self.step.label.action))
             return StepProbe(tuple(self._moments))
         before = _held_by(self.driver.session)
         await self._lone.run()
@@ -201,6 +205,8 @@ class StepProber:
                 return self._without_node(case, own, node, step_use)
         mine = node.objects
         classes = {type(own.ran[key]) for key in mine} - {CodeType}
+        if self._lone.is_on_server:  # A framework's objects are neither nodes nor peers.
+            classes = set(filter(_is_own_class, classes))
         moments, has_called_peer = self._own_awaits(node, classes)
         has_peers = any(type(x) in classes and key not in mine for key, x in own.ran.items())
         others_ran = own.ran.keys() - mine
@@ -248,7 +254,7 @@ class StepProber:
                 mine = set(own.ran)  # Such code needs no objects that a restart replaces.
             # An object that merely leads to the server is no service of its own.
             kept = before.keys() - gone - holders - senders
-            alive = {key for key in kept if is_own(module_file(type(before[key][1]).__module__))}
+            alive = {key for key in kept if _is_own_class(type(before[key][1]))}
             mine = mine - alive or mine
         return _Node(mine or holders, alive, before, is_holder=bool(holders))
 
@@ -513,6 +519,10 @@ def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
 @cache
 def _is_adapters(module: str) -> bool:
     return module in sys.modules and is_adapters_module(vars(sys.modules[module]))
+
+
+def _is_own_class(kind: type) -> bool:
+    return is_own(module_file(kind.__module__))
 
 
 def _is_programs(kind: type) -> bool:

@@ -31,7 +31,7 @@ from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
 from .cases import OverlapCase, OverlappingStep, client, orders
 from .lanes import DELAY, LaneRun
-from .priorities import Likeness, meeting_ranks, ranked
+from .priorities import Likeness, meeting_ranks, ranked, step_rank
 from .probes import StepMoment
 from .probing import StepProber, awaits_of, is_gated
 from .runner import CaseRunner
@@ -219,6 +219,13 @@ class OverlapTester(CaseRunner):
     ) -> Iterator[tuple[float, Likeness, OverlapCase]]:
         """A pair at each moment. Trials are alike if an action meets the same statement."""
         path = tuple(moment.awaits for moment in moments if moment.is_at_server)
+        (first,) = self._paths.lane(case.states[-1], case.steps[:1])
+        if not first.changes and any(moment.is_at_commit for moment in moments):
+            # It writes what the spec does not have, such as a cache. Only it can show the damage.
+            rank *= step_rank(1) / step_rank(0)
+            again = *case.steps, first.label
+            if len(self._paths.taken(case.states[-1], again)) == len(again):
+                case = replace(case, then=(first.label,))
         for factor, moment in meeting_ranks(self._open_moments(case, moments)):
             place = moment.at.resource, moment.awaits, case.steps[-1].action
             trial = replace(case, moment=moment.at, is_shown=moment.is_shown)

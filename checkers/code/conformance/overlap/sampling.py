@@ -130,8 +130,7 @@ class OverlapSampler:
         early = states.step(choice.state, other)
         late = states.step(first.target, other)
         swapped = early and states.step(early.target, label)
-        second = early or late
-        assert second is not None
+        second = max(filter(None, (early, late)), key=lambda step: len(step.changes))
         interfere = True
         if early and late and swapped and not more:
             interfere = (early.changes, first.changes) != (late.changes, swapped.changes)

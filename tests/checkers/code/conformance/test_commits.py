@@ -131,7 +131,7 @@ def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
     status, said = conformed(quorate, "Adapter")
     assert (status, "between the writes: Store.add_both" in said) == (0, True), said
     status, said = conformed(quorate, "Right")
-    assert (status, "doubt" in said, "or commit to SQLite" in said) == (0, False, True), said
+    assert (status, "doubt" in said, "or use a database" in said) == (0, False, True), said
 
 
 def awaiting(*calls):
