@@ -258,7 +258,8 @@ def _failure_at(frame: traceback.FrameSummary, error: BaseException, what: str) 
 
 
 def _is_authors(file: str) -> bool:
-    """False for a file of the spec language or of the standard library."""
+    """False for a file of the spec language, of the harness or of the standard library."""
     path = Path(file)
     standard = path.is_relative_to(Path(os.__file__).parent) and "site-packages" not in path.parts
-    return not (standard or path.resolve().is_relative_to(ROOT / "language"))
+    ours = (ROOT / folder for folder in ("language", "harness", "support"))
+    return not (standard or any(map(path.resolve().is_relative_to, ours)))

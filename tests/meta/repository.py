@@ -92,10 +92,11 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     # `tests/forks.py` sees only the threads of `threading`.
     (r"\bstart_new_thread\(", "lifeline", "cli.terminal.stages"),
     (r"did you mean", "suggestions", "runtime.contract"),
-    (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs"),
+    # The keeper has to outlive the fork that starts it, and to clean up after the last process.
+    (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs", "support.keeper"),
     (
         r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",
-        *("lifeline", "support.supervisor", "implementations.batch"),
+        *("lifeline", "support.supervisor", "support.keeper", "implementations.batch"),
     ),
 )
 CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")
