@@ -56,7 +56,7 @@ from .scheduler import (
 from .servers.connections import ServerConnections
 from .servers.descriptors import RelayedDescriptors
 from .servers.faults import ServerFaults
-from .servers.sockets import RelayingNetwork, is_remote_server, unresolved
+from .servers.sockets import RelayingNetwork, is_relayed, is_remote_server, unresolved
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 
@@ -237,7 +237,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             stepwise.run_others(
                 lambda: self._ready or self._stopping or self._scheduled or self._idlers
             )
-            if self._scheduled or self._idlers or self.network.open:
+            has_sockets = not all(map(is_relayed, self.network.open.values()))
+            if self._scheduled or self._idlers or has_sockets:
                 stepwise.give_up()
         while True:
             scheduler.complete()
@@ -374,6 +375,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         known = {"number": number, "label": label, "has_parent": bool(parent), "is_main": is_main}
         if self.servers.open:  # SQLAlchemy commits in a task of its own.
             known["started_at"] = responsible_line(parent)
+            known["parent"] = weakref.ref(parent) if parent else lambda: None
         coro = self.faults.hosted(coro, label, self)
         if factory is None or factory is _EAGER:
             task = DeterministicTask.__new__(DeterministicTask)

@@ -2,21 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
-import sys
 from collections import Counter
 from dataclasses import dataclass, field
 from enum import IntEnum
-from itertools import takewhile
-from types import FrameType
-from typing import Any
+from itertools import dropwhile, takewhile
 
 from ...user_errors import is_own, is_quorates
-from .. import threads
-from ..frames import await_stack, calling_frames, program_frames, responsible_line, thread_stack
-from ..hosts import running_actor
 from ..schedule import LOST_ANSWER, RESET
 from .connections import RoundTrip, ServerConnection, ServerConnections
+from .senders import Sender
 
 __tracebackhide__ = True  # for pytest
 
@@ -62,8 +56,6 @@ class ServerFaults:
         self._functions = {function for kind, _, function in asked if kind == LOST_ANSWER}
         self._resets = any(kind == RESET for kind, _, _ in asked)
         self._transactions: dict[ServerConnection, Origin] = {}
-        self._origins: dict[ServerConnection, Origin] = {}
-        """Those of the latest requests, with their `_senders`."""
         self._senders: dict[ServerConnection, str] = {}
         self.use = ServerUse()
         self.is_in_fixture = False
@@ -77,11 +69,10 @@ class ServerFaults:
             self._transactions[connection] = Origin.EXCLUDED
         if self.is_in_fixture or not (trip.request.is_point and connection.is_open):
             return
-        is_handed_over = connection.session.is_in_transaction and is_librarys_task(trip)
-        origin = self._origins.get(connection, Origin.PROGRAM) if is_handed_over else _origin()
-        self._origins[connection] = origin
-        self._senders[connection] = sender = sender_name()
-        if self._is_in_named_function():
+        running = Sender.running()
+        origin = _origin(running)
+        self._senders[connection] = sender = running.name
+        if self._is_in_named_function(running):
             self._transactions[connection] = Origin.PROGRAM
         elif "" in self._functions:  # A decorator commits at the line of its caller.
             self._transactions[connection] = max(origin, self._transactions[connection])
@@ -90,10 +81,10 @@ class ServerFaults:
             connection.break_off()
             self._servers.settle()
 
-    def _is_in_named_function(self) -> bool:
+    def _is_in_named_function(self, sender: Sender) -> bool:
         if not any(self._functions):
             return False
-        names = [f".{frame.f_code.co_qualname}" for frame in calling_frames(sys._getframe(1))]
+        names = [f".{frame.f_code.co_qualname}" for frame in sender.frames]
         found = {asked for asked in self._functions for name in names if name.endswith(f".{asked}")}
         self._scheduler.faults.met |= found
         return bool(found)
@@ -124,63 +115,30 @@ class ServerFaults:
         return True
 
 
-def is_main_running() -> bool:
-    """True in the task or the thread with which the program began, outside any host."""
-    if threads.local.thread is not None or threads.current_group() is not None:
-        return False
-    return bool(getattr(running_actor(), "is_main", True))
-
-
-def _origin() -> Origin:
-    if not is_main_running():
+def _origin(sender: Sender) -> Origin:
+    if not sender.is_main:
         return Origin.PROGRAM
-    frames = calling_frames(next(program_frames(sys._getframe(1)), None))
-    files = (frame.f_code.co_filename for frame in frames)
+    every = (frame.f_code.co_filename for frame in sender.frames)
+    files = dropwhile(lambda file: not is_own(file), every)
     own = [*filter(is_own, takewhile(lambda file: not is_quorates(file), files))]
     if len(set(own)) > 1:
         return Origin.PROGRAM
     return Origin.TEST_FILE if len(own) > 1 else Origin.TEST_FUNCTION
 
 
-def sender_name() -> str:
-    """The task or the thread that runs. A job counts for its task, but not for the main one."""
-    actor = threads.actor()
-    if (thread := threads.local.thread) is None:
-        return "main" if actor == "callback" and asyncio._get_running_loop() is None else actor
-    tasks = thread.threads.scheduler.loop.tasks
-    if thread.task is not None:
-        return str(getattr(thread.task, "label", actor))
-    is_of_task = any(task.label == actor and not task.is_main for task in tasks)
-    return actor if is_of_task else thread.name or actor
-
-
-def is_librarys_task(trip: RoundTrip) -> bool:
-    """True while a library sends a request from a task of its own, as SQLAlchemy does a commit."""
-    return responsible_line(None) != (trip.file, trip.line)
-
-
 def watch_for_repeat(
     servers: ServerConnections, connection: ServerConnection, lost: RoundTrip
 ) -> None:
     """Mark the repetition of a request, if it comes before the call of the driver has returned."""
-    calls = [_library_call(connection.user)]
+    sender = Sender.of(connection.user)
+    calls = {sender.actor: sender.library_call}
 
     def observe(_: ServerConnection, trip: RoundTrip) -> None:
-        if calls and trip.actor == lost.actor and trip.request.is_point:
-            if calls[0] is _library_call(running_actor()) is not None:
-                trip.is_repeat = trip.request.payload == lost.request.payload
-            else:
-                calls.clear()  # The frame keeps the program's variables alive.
+        if not (calls and trip.request.is_point) or (now := Sender.running()).actor not in calls:
+            return
+        if now.library_call is not None and now.library_call is calls[now.actor]:
+            trip.is_repeat = trip.request.payload == lost.request.payload
+        else:
+            calls.clear()  # The frame keeps the program's variables alive.
 
     servers.on_request.append(observe)
-
-
-def _library_call(actor: Any) -> FrameType | None:
-    """The frame that the program's innermost line has called, in a task or a thread."""
-    if actor is running_actor() or actor is None:
-        stack = thread_stack(sys._getframe(1))
-    else:
-        stack = await_stack(actor.get_coro()) if isinstance(actor, asyncio.Task) else actor.stack()
-    frames = (frame for frame, _ in reversed(stack))
-    called = [*takewhile(lambda frame: not is_own(frame.f_code.co_filename), frames)]
-    return called[-1] if 0 < len(called) < len(stack) else None

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from types import CodeType
@@ -11,10 +10,9 @@ from typing import Any
 from ....support.files import from_here
 from ....support.passwords import without_passwords
 from ....traces.statements import StatementEvent, StatementRow
-from ..frames import program_frames
 from ..schedule import FAULTS, LOST_ANSWER, ScheduleDecision
 from .connections import Happening, LogEntry, RoundTrip, ServerConnection
-from .faults import is_librarys_task, is_main_running, sender_name
+from .senders import Sender
 
 _KEPT = 1000  # rows
 _LONGEST = 4000  # characters of a statement
@@ -29,7 +27,6 @@ class StatementRecorder:
         self._is_on = is_on
         self._log: list[LogEntry] = loop.servers.log
         self._wanted: set[RoundTrip] = set()
-        self._latest: dict[ServerConnection, RoundTrip] = {}
         self._senders: dict[RoundTrip, tuple[str, bool]] = {}
         """The name of the task or thread, and True if it is the main one."""
         self._unlogged: dict[ServerConnection, RoundTrip] = {}
@@ -49,18 +46,15 @@ class StatementRecorder:
     def _note_request(self, connection: ServerConnection, trip: RoundTrip) -> None:
         if self._end is None and self._loop.scheduler.ending is not None:
             self._end = len(self._log)
-        earlier = self._latest.get(connection)
-        self._latest[connection] = trip
-        self._senders[trip] = sender_name(), is_main_running()
-        if earlier is not None and is_librarys_task(trip) and connection.session.is_in_transaction:
-            self._senders[trip] = self._senders[earlier]
+        sender = Sender.running()
+        self._senders[trip] = sender.name, sender.is_main
         if not trip.request.is_point and trip.request.text.upper().startswith(_OPENING):
             self._unlogged[connection] = trip
         elif trip.request.is_point and connection in self._unlogged:
             self._openings[trip] = self._unlogged.pop(connection)
-        if self._is_on():
+        if self._is_on() and not self._loop.server_faults.is_in_fixture:
             self._wanted.add(trip)
-            self._functions.update(frame.f_code for frame in program_frames(sys._getframe(1)))
+            self._functions.update(frame.f_code for frame in sender.own_frames)
 
     def note_decision(self, decision: ScheduleDecision, text: str) -> None:
         """Give a fault a row. The log itself has a lost answer."""

@@ -98,6 +98,11 @@ def unresolved(host: str, port: Any) -> list[Any]:
     return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", (host, int(port)))]
 
 
+def is_relayed(endpoint: SocketEndpoint) -> bool:
+    """True for a socket that leads to a real server."""
+    return isinstance(endpoint, _RelayingEndpoint) and endpoint._connection is not None
+
+
 def _calling_driver() -> WireProtocol | None:
     """The protocol of the driver that runs. Nothing is sent to a server to find out what it is."""
     frame: Any = sys._getframe(1)

@@ -129,7 +129,8 @@ def held_lock(url, is_right):
 )
 def test_a_mistake_is_found_and_repeats_and_its_repair_passes(url, program, options, event):
     found = search(program, url, False, schedules=200, **options)
-    assert event in {row["event"] for row in found.document()["statements"]}
+    events = [row["event"] for row in found.document()["statements"]]
+    assert event in (events[-1:] if program is held_lock else events)
     assert len(found.saved.schedule.decisions) <= 1
     saved = SavedSchedule.of(found.saved.document())
     assert search(program, url, False, saved=saved).statements == found.statements

@@ -18,6 +18,8 @@ SCHEMA = "CREATE TABLE shop (stock int, orders int, visits int); INSERT INTO sho
 @pytest.fixture
 def conform(request, database, monkeypatch, tmp_path):
     def run(adapter, method):
+        for library in ("asyncpg", "sqlalchemy.ext.asyncio") if "orm" in method else ():
+            pytest.importorskip(library)
         is_redis = adapter == "OnRedis"
         url = request.getfixturevalue("redis_database") if is_redis else database(SCHEMA)
         monkeypatch.setenv("SHOP_URL", url)
@@ -43,6 +45,7 @@ def conform(request, database, monkeypatch, tmp_path):
             ("Plain", "retries_with_key"),
             ("Plain", "undoes_all"),
             ("Plain", "raises_later"),
+            ("Plain", "raises_in_orm"),
             ("Threaded", "commits_twice"),
             ("OnRedis", "locks"),
             ("OnRedis", "locks_for_ever"),
@@ -66,6 +69,8 @@ def test_right_code_gets_no_alarm(conform, adapter, method):
             ("Plain", "refunds_later", "`charged`"),
             ("Sharing", "reconnects", "the code commits again"),
             ("OnRedis", "increments", "the driver repeats the request"),
+            ("OnRedis", "increments_later", "the driver repeats the request"),
+            ("Plain", "retries_in_orm", "the code commits again"),
         ),
     ],
 )

@@ -8,18 +8,17 @@ stopped at that commit, nor when it gets the answer.
 from __future__ import annotations
 
 import asyncio
-import sys
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from .....harness.adapter import NondeterministicStep
-from .....harness.event_loop.frames import program_frames
 from .....harness.event_loop.hosts import running_actor
 from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import LOST_ANSWER, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, HostDied
 from .....harness.event_loop.servers.connections import SERVERS, RoundTrip, ServerConnection
-from .....harness.event_loop.servers.faults import is_librarys_task, watch_for_repeat
+from .....harness.event_loop.servers.faults import watch_for_repeat
+from .....harness.event_loop.servers.senders import Sender
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import Answer, Call, CallerVariables, Fault, History, Observation
 from .....harness.user_errors import error_line, is_adapters_frame
@@ -120,11 +119,10 @@ class _Trial:
     def _before_request(self, connection: ServerConnection, trip: RoundTrip) -> None:
         if not connection.session.is_in_transaction:
             self._of_code.discard(connection)
-        if not self._is_armed or not trip.request.is_point or running_actor() is self._loop.hidden:
+        sender = Sender.running()
+        if not self._is_armed or not trip.request.is_point or sender.actor is self._loop.hidden:
             return
-        frame = next(program_frames(sys._getframe(1)), None)
-        is_handed_over = connection.session.is_in_transaction and is_librarys_task(trip)
-        if not is_handed_over and (frame is None or not is_adapters_frame(frame)):
+        if not any(map(is_adapters_frame, sender.own_frames[:1])):
             self._of_code.add(connection)
         if self.loss:
             self.later.append(trip)
@@ -150,13 +148,15 @@ class _Trial:
             watch_for_repeat(self._loop.servers, connection, trip)
         elif connection.user is running_actor():
             self._unwind(connection)
-        elif isinstance(connection.user, asyncio.Task):
-            connection.user.cancel()
+        elif isinstance(task := Sender.of(connection.user).actor, asyncio.Task):
+            task.cancel()
         return True
 
     def _unwind(self, connection: ServerConnection) -> None:
         connection.break_off()
         self._loop.servers.settle()
+        if (task := getattr(running_actor(), "task", None)) is not None:
+            self._loop.call_soon(task.cancel)  # It would wait for its thread, while keys expire.
         raise HostDied
 
     async def _observe(self, driver: SessionDriver) -> None:

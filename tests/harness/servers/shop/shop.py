@@ -4,6 +4,7 @@ from contextlib import suppress
 
 import psycopg
 import redis
+from redis.asyncio.retry import Retry as AsyncRetry
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
@@ -78,6 +79,24 @@ class SqlShop:
         async with await psycopg.AsyncConnection.connect(self.url) as connection:
             await connection.execute(SELL)
 
+    async def sell_by_orm(self):
+        from sqlalchemy import NullPool, text
+        from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+
+        engine = create_async_engine(self.url.replace(":", "+asyncpg:", 1), poolclass=NullPool)
+        async with async_sessionmaker(engine).begin() as session:
+            await session.execute(text(SELL))
+
+    async def raises_in_orm(self, key):
+        await self.sell_by_orm()
+        self.charged += 1
+        return "bought"
+
+    async def retries_in_orm(self, key):
+        with suppress(Exception):
+            return await self.raises_in_orm(key)
+        return await self.raises_in_orm(key)
+
     async def raises_later(self, key):
         await self.sell()
         self.charged += 1
@@ -96,10 +115,16 @@ class SqlShop:
 class RedisShop:
     def __init__(self, url):
         self.redis = redis.Redis.from_url(url, retry=Retry(NoBackoff(), 1))
+        self.later = redis.asyncio.Redis.from_url(url, retry=AsyncRetry(NoBackoff(), 1))
         self.charged = 0
 
     def increments(self, key):
         self.redis.incr("orders")
+        self.charged += 1
+        return "bought"
+
+    async def increments_later(self, key):
+        await self.later.incr("orders")
         self.charged += 1
         return "bought"
 
