@@ -1,6 +1,6 @@
 """Times a scheduled run on a real server, with its reset, beside the same statements alone.
 
-python -m quorate.benchmarks.scheduling.servers [--runs N] [--transfers N]
+python -m quorate.benchmarks.scheduling.servers [WORD...] [--runs N] [--rounds N] [--transfers N]
 
 Two clients make transfers between accounts. Without Quorate nothing is reset. The clients either
 connect in each run, or keep their connections, as a global pool does.
@@ -18,8 +18,13 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any
 
+import django
 import psycopg
 import redis
+import sqlalchemy
+from django.conf import settings
+from django.db import close_old_connections, models, transaction
+from sqlalchemy import orm
 
 from ...checkers.code.interleaving.running import run
 from ...harness import postgres_url, redis_url
@@ -29,7 +34,6 @@ from ...harness.event_loop.scheduler import DelayChooser
 from ...harness.event_loop.threads import as_program
 
 CLIENTS = range(2)
-ROUNDS = 5
 SCHEMA = """
     CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL);
     CREATE TABLE entries (id bigserial PRIMARY KEY, account int REFERENCES accounts);
@@ -50,6 +54,55 @@ def _migrate(url: str) -> None:
 def _in_threads(client: Callable[[int], None]) -> None:
     with ThreadPoolExecutor(len(CLIENTS)) as pool:
         list(pool.map(client, CLIENTS))
+
+
+def _sqlalchemy_client(url: str, transfers: int) -> Callable[[int], None]:
+    engine = sqlalchemy.create_engine(sqlalchemy.make_url(url).set(drivername="postgresql+psycopg"))
+
+    class Base(orm.DeclarativeBase):
+        id = orm.mapped_column(sqlalchemy.Integer, primary_key=True)
+
+    class Account(Base):
+        __tablename__ = "accounts"
+        balance = orm.mapped_column(sqlalchemy.Integer)
+
+    class Entry(Base):
+        __tablename__ = "entries"
+        account = orm.mapped_column(sqlalchemy.Integer)
+
+    def client(account: int) -> None:
+        for _ in range(transfers):
+            with orm.Session(engine) as session, session.begin():
+                session.get_one(Account, account, with_for_update=True).balance += 1
+                session.add(Entry(account=account))
+
+    return client
+
+
+def _django_client(url: str, transfers: int) -> Callable[[int], None]:
+    options = psycopg.conninfo.conninfo_to_dict(url)
+    default = {"ENGINE": "django.db.backends.postgresql", "NAME": options["dbname"]}
+    settings.configure(DATABASES={"default": {**default, "OPTIONS": options}})
+    django.setup()
+
+    def model(table: str, column: str) -> Any:
+        meta = type("Meta", (), {"app_label": "bank", "db_table": table})
+        members = {"__module__": __name__, "Meta": meta, column: models.IntegerField()}
+        return type(table, (models.Model,), members)
+
+    accounts = model("accounts", "balance").objects
+    entries = model("entries", "account").objects
+
+    def client(account: int) -> None:
+        for _ in range(transfers):
+            with transaction.atomic():
+                row = accounts.select_for_update().get(id=account)
+                row.balance += 1
+                row.save()
+                entries.create(account=account)
+        close_old_connections()  # as at the end of a request
+
+    return client
 
 
 def programs(transfers: int) -> dict[str, Callable[[], Any]]:
@@ -98,6 +151,10 @@ def programs(transfers: int) -> dict[str, Callable[[], Any]]:
             _in_threads, lambda n: on_postgres(kept[n], n)
         ),
         "psycopg, tasks": in_tasks,
+        "SQLAlchemy, threads, kept connections": partial(
+            _in_threads, _sqlalchemy_client(database, transfers)
+        ),
+        "Django, threads": partial(_in_threads, _django_client(database, transfers)),
         "redis-py, threads": partial(_in_threads, connecting_to_redis),
         "redis-py, threads, kept connections": partial(_in_threads, partial(on_redis, shared)),
     }
@@ -126,14 +183,18 @@ def _milliseconds(work: Callable[[], None], runs: int) -> float:
 def main() -> None:
     """Print a row for each workload, with the medians of alternating rounds."""
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("words", nargs="*", help="only the workloads whose names have all these")
+    parser.add_argument("--rounds", type=int, default=5, help="rounds of each kind")
     parser.add_argument("--runs", type=int, default=30, help="runs in a round")
     parser.add_argument("--transfers", type=int, default=5, help="transfers of each client")
     given = parser.parse_args()
     print("| workload | alone | scheduled | ratio |\n| --- | --- | --- | --- |")
     for name, program in programs(given.transfers).items():
+        if not all(word in name for word in given.words):
+            continue
         alone = []
         scheduled = []
-        for _ in range(ROUNDS):
+        for _ in range(given.rounds):
             alone.append(_milliseconds(partial(_alone, program), given.runs))
             with intercepting():
                 scheduled.append(_milliseconds(partial(_scheduled, program), given.runs))
