@@ -43,6 +43,7 @@ from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
+from .servers.tracing import untraced
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
@@ -555,6 +556,7 @@ def _number(fd: Any) -> int:
     return int(fd.fileno() if hasattr(fd, "fileno") else fd)
 
 
+@untraced
 def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:
     poll = _SimulatedPoll(scheduler)
     lists = ((read, select.POLLIN), (write, select.POLLOUT))

@@ -24,6 +24,7 @@ from typing import Any
 from ..servers.protocols import is_database_library
 from ..user_errors import is_foreign, is_own
 from .scheduler import here
+from .servers.tracing import LAYS_POINTS
 from .threads import SimulatedLock, ThreadScheduler, local
 
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
@@ -165,7 +166,7 @@ def _is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:
     """
     module = frame.f_globals.get("__name__", "")
     if threads.scheduler.loop.servers.is_used and is_database_library(module):
-        return True
+        return not is_own(frame.f_code.co_filename)
     return _backend_of(module) in sys.modules
 
 
@@ -222,6 +223,7 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
 
         return traced
 
+    setattr(entered, LAYS_POINTS, True)
     return entered
 
 

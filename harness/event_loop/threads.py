@@ -484,8 +484,7 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
             continue
         threads.is_main_waiting = True
         try:
-            make_pass = _untraced_pass if scheduler.loop.servers.is_used else _pass
-            make_pass(threads, until, deadline, is_first=not passed)
+            _pass(threads, until, deadline, is_first=not passed)
         except Deadlocked as error:
             if threads.is_plain:  # at once: on its way out it releases locks
                 threads.deadlock = tuple(threads.waiting())
@@ -499,6 +498,7 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
     return True
 
 
+@untraced
 def _pass(
     threads: ThreadScheduler, until: Callable[[], object], deadline: float, *, is_first: bool
 ) -> None:
@@ -509,9 +509,6 @@ def _pass(
         threads.on_pass()
         threads.scheduler.advance(deadline)
     threads.scheduler.complete()
-
-
-_untraced_pass = untraced(_pass)
 
 
 def _mortal_host() -> TaskGroup | None:

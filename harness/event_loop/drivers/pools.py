@@ -18,6 +18,7 @@ from typing import Any
 
 from ..hosts import running_actor
 from ..scheduler import unscheduled
+from ..servers.tracing import untraced_method
 from ..threads import current_group
 from .runs import Changes, has_crashed, in_runs
 
@@ -144,13 +145,17 @@ def _psycopg2_copy(kind: Any, _: Any, pool: Any) -> Any:
 def redis_changes(module: Any) -> Changes:
     """See `Change`."""
     for kind in (module.ConnectionPool, module.BlockingConnectionPool):
-        yield from _copied(
+        changes = _copied(
             kind,
             "get_connection disconnect",
             _redis_copy,
             taking_back="release",
             has_lent=_has_redis_lent,
         )
+        yield from (untraced_method(*change) for change in changes)
+    for name in ("send_command", "read_response"):
+        if not inspect.iscoroutinefunction(getattr(module.Connection, name)):
+            yield untraced_method(module.Connection, name)
 
 
 def _redis_copy(_: Any, pool: Any) -> Any:

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from ..scheduler import NEVER
-from ..servers.tracing import untraced
+from ..servers.tracing import untraced_method
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 
@@ -42,6 +42,7 @@ def changes(psycopg: Any) -> Changes:
     yield in_runs(waiting, "wait_async", partial(_wait, waiting.wait_async))
     if hasattr(waiting, "wait_connect"):
         yield waiting, "wait_connect", waiting.wait_connect_gen
+    yield untraced_method(psycopg.Cursor, "execute")
     yield in_runs(psycopg.BaseConnection, "__init__", _opened)
     yield in_runs(psycopg.BaseConnection, "fileno", _using)
     yield in_runs(psycopg.BaseConnection, "cancel", _cancel)
@@ -49,7 +50,7 @@ def changes(psycopg: Any) -> Changes:
     for kind, cancel in (psycopg.Connection, _cancel), (psycopg.AsyncConnection, _cancel_async):
         for name in ("cursor", "transaction", "pipeline", "notifies"):
             yield in_runs(kind, name, _using)
-        yield in_runs(kind, "wait", _waiting)
+        yield untraced_method(*in_runs(kind, "wait", _waiting))
         yield in_runs(kind, "close", _closing)
         if hasattr(kind, "cancel_safe"):
             yield in_runs(kind, "cancel_safe", cancel)
@@ -96,7 +97,6 @@ def _using(loop: Any, real: Any, connection: Any, /, *args: Any, **options: Any)
     return real(connection, *args, **options)
 
 
-@untraced
 def _waiting(loop: Any, real: Any, connection: Any, steps: Any, *args: Any, **options: Any) -> Any:
     if connection.closed and getattr(steps, "__name__", "") == "_rollback_gen":
         return real(connection, steps, *args, **options)  # A finalizer may be asking.
@@ -126,7 +126,6 @@ def _older_origin(connection: Any) -> Origin:
     return older_origin(_options(connection), pgconn.socket, query, is_encrypted=pgconn.ssl_in_use)
 
 
-@untraced
 def _renew(loop: Any, connection: Any, origin: Origin) -> None:
     """Give a connection the session of a new one until the run ends. Its own is left untouched."""
     psycopg = sys.modules["psycopg"]

@@ -135,7 +135,6 @@ class ServerConnections:
         self._timer: asyncio.TimerHandle | None = None
         self._deadline = math.inf
 
-    @untraced
     def connect(self, protocol: WireProtocol, address: Address, client: Client) -> ServerConnection:
         """Begin a connection."""
         if (stepwise := self.loop.threads.stepwise) is not None:
@@ -219,7 +218,6 @@ class ServerConnections:
         self._timer = self._timer or self.loop.call_at(due, int, context=Context())
         return math.inf
 
-    @untraced
     def end(self) -> None:
         """Close all connections, and give back the databases."""
         for connection in [*self.open]:

@@ -9,14 +9,18 @@ import ctypes
 import sys
 from collections.abc import Callable
 from functools import wraps
-from types import FunctionType
-from typing import ParamSpec, TypeVar
+from typing import Any, ParamSpec, TypeVar
+
+from ...user_errors import is_own
+from ..scheduler import here
 
 __tracebackhide__ = True  # for pytest
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
+LAYS_POINTS = "lays_points"
+"""The attribute that marks the only trace function which is suspended."""
 _OF_STATE = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)
 _thread_state = ctypes.PYFUNCTYPE(ctypes.c_void_p)(("PyThreadState_Get", ctypes.pythonapi))
 _suspend = _OF_STATE(("PyThreadState_EnterTracing", ctypes.pythonapi))
@@ -24,14 +28,16 @@ _resume = _OF_STATE(("PyThreadState_LeaveTracing", ctypes.pythonapi))
 
 
 def untraced(function: Callable[P, T]) -> Callable[P, T]:
-    """Hide a function, and all that it calls, from the trace function that lays points.
+    """Hide a function, and all that it calls, from line tracing once a run uses a server.
 
     It must not switch greenlets. A debugger or a coverage tool that traces alone still sees it.
     """
 
     @wraps(function)
     def call(*args: P.args, **options: P.kwargs) -> T:
-        if type(sys.gettrace()) is not FunctionType:
+        scheduler = here.scheduler
+        is_traced = hasattr(sys.gettrace(), LAYS_POINTS)
+        if not (is_traced and scheduler and scheduler.loop.servers.is_used):
             return function(*args, **options)
         state = _thread_state()
         try:
@@ -41,3 +47,10 @@ def untraced(function: Callable[P, T]) -> Callable[P, T]:
             _resume(state)
 
     return call
+
+
+def untraced_method(kind: type, name: str, method: Any = None) -> tuple[type, str, Any]:
+    """The change that hides a driver's method, or its stand-in, unless the driver is under test."""
+    method = method or getattr(kind, name)
+    is_tested = is_own(sys.modules[kind.__module__].__file__ or "")
+    return kind, name, method if is_tested else untraced(method)
