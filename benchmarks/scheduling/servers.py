@@ -4,6 +4,9 @@ python -m quorate.benchmarks.scheduling.servers [WORD...] [--runs N] [--rounds N
 
 Two clients make transfers between accounts. Without Quorate nothing is reset. The clients either
 connect in each run, or keep their connections, as a global pool does.
+
+The last two columns show the cost of the points at a thread's lines. One is a run without Quorate
+under an empty trace function, and the other a scheduled run whose only points are its round trips.
 """
 
 from __future__ import annotations
@@ -12,6 +15,7 @@ import argparse
 import asyncio
 import math
 import statistics
+import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -165,8 +169,15 @@ def _alone(program: Callable[[], Any]) -> None:
         asyncio.run(result)
 
 
-def _scheduled(program: Callable[[], Any]) -> None:
-    ran = run(as_program(program), DelayChooser(Schedule()), patience=math.inf, limit=60)
+def _traced(program: Callable[[], Any]) -> None:
+    threading.settrace(lambda *_: None)
+    _alone(program)
+    threading.settrace(None)
+
+
+def _scheduled(program: Callable[[], Any], *, preemptive: bool = True) -> None:
+    chooser = DelayChooser(Schedule())
+    ran = run(as_program(program), chooser, patience=math.inf, limit=60, preemptive=preemptive)
     if ran.ending is not None:
         raise SystemExit(ran.ending.text)
 
@@ -180,6 +191,15 @@ def _milliseconds(work: Callable[[], None], runs: int) -> float:
     return (time.perf_counter() - began) / runs * 1000
 
 
+def _round(program: Callable[[], Any], runs: int) -> tuple[float, ...]:
+    alone = _milliseconds(partial(_alone, program), runs)
+    traced = _milliseconds(partial(_traced, program), runs)
+    with intercepting():
+        scheduled = _milliseconds(partial(_scheduled, program), runs)
+        untraced = _milliseconds(partial(_scheduled, program, preemptive=False), runs)
+    return alone, scheduled, traced, untraced
+
+
 def main() -> None:
     """Print a row for each workload, with the medians of alternating rounds."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -188,19 +208,18 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=30, help="runs in a round")
     parser.add_argument("--transfers", type=int, default=5, help="transfers of each client")
     given = parser.parse_args()
-    print("| workload | alone | scheduled | ratio |\n| --- | --- | --- | --- |")
+    print("| workload | alone | scheduled | ratio | alone, traced | scheduled, untraced |")
+    print("| --- " * 6 + "|")
     for name, program in programs(given.transfers).items():
         if not all(word in name for word in given.words):
             continue
-        alone = []
-        scheduled = []
-        for _ in range(given.rounds):
-            alone.append(_milliseconds(partial(_alone, program), given.runs))
-            with intercepting():
-                scheduled.append(_milliseconds(partial(_scheduled, program), given.runs))
-        theirs = statistics.median(alone)
-        ours = statistics.median(scheduled)
-        print(f"| {name} | {theirs:.1f} ms | {ours:.1f} ms | {ours / theirs:.2f} |", flush=True)
+        rounds = [_round(program, given.runs) for _ in range(given.rounds)]
+        alone, scheduled, traced, untraced = map(statistics.median, zip(*rounds, strict=True))
+        print(
+            f"| {name} | {alone:.1f} ms | {scheduled:.1f} ms | {scheduled / alone:.2f} "
+            f"| {traced:.1f} ms | {untraced:.1f} ms |",
+            flush=True,
+        )
 
 
 if __name__ == "__main__":

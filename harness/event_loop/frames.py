@@ -51,11 +51,14 @@ def program_frames(frame: FrameType | None) -> Iterator[FrameType]:
 
 def responsible_line(actor: object) -> tuple[str, int]:
     """The program's file and line that run; in a library's task, those that have started it."""
-    for frame in calling_frames(sys._getframe(1)):
-        if is_own(frame.f_code.co_filename):
-            return frame.f_code.co_filename, frame.f_lineno
-        if frame.f_code.co_name == "_run_once":
+    frame: FrameType | None = sys._getframe(1)
+    while frame is not None:
+        code = frame.f_code
+        if is_own(code.co_filename):
+            return code.co_filename, frame.f_lineno
+        if code.co_name == "_run_once":
             break
+        frame = frame.f_back or _beyond_greenlet(frame)
     return getattr(actor, "started_at", ("", 0))
 
 

@@ -526,9 +526,10 @@ class _SimulatedPoll:
         self.wanted: dict[int, int] = {}
 
     def register(self, fd: Any, eventmask: int = select.POLLIN | select.POLLOUT) -> None:
-        if _number(fd) < FIRST_FD and not self._scheduler.loop.descriptors.find(_number(fd)):
+        number = _number(fd)
+        if number < FIRST_FD and not self._scheduler.loop.descriptors.find(number):
             self._scheduler.escape("it waits for a real socket, pipe or file")
-        self.wanted[_number(fd)] = eventmask
+        self.wanted[number] = eventmask
 
     modify = register
 

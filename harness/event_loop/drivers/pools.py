@@ -171,5 +171,5 @@ def _redis_copy(_: Any, pool: Any) -> Any:
 
 
 def _has_redis_lent(pool: Any, connection: Any) -> bool:
-    names = "_in_use_connections", "_connections"
-    return any(connection in vars(pool).get(name, ()) for name in names)
+    own = vars(pool)
+    return connection in own.get("_in_use_connections", ()) or connection in own.get("_connections", ())

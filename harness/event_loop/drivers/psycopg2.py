@@ -16,6 +16,7 @@ from typing import Any
 
 from .. import switching
 from ..scheduler import here, unscheduled
+from ..servers.tracing import untraced
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 
@@ -83,6 +84,7 @@ def _fileno(connection: Any) -> int:
     return -1 if connection.closed else int(connection.fileno())
 
 
+@untraced
 def _wait(connection: Any) -> None:
     """The wait callback. It serves real connections too."""
     scheduler = here.scheduler

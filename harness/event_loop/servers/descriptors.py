@@ -86,7 +86,8 @@ class RelayedDescriptors:
             end.close()
 
     def _sweep(self) -> bool:
-        numbers = [fd for fd, _ in self._poll.poll(0)]
+        if not (numbers := dict(self._poll.poll(0))):
+            return False
         ready = [found for fd, found in self._ends.items() if fd in numbers and found.is_swept]
         for descriptor in ready:
             descriptor.flush(blocks=False)
@@ -121,13 +122,14 @@ class RelayedDescriptor:
 
     def flush(self, *, blocks: bool) -> None:
         """Pass on what the driver has written."""
+        data = b""
         try:
             data = self._end.recv(_CHUNK)
-            with suppress(BlockingIOError):
-                while len(data) % _CHUNK == 0 and (more := self._end.recv(_CHUNK)):
-                    data += more
+            while len(data) % _CHUNK == 0 and (more := self._end.recv(_CHUNK)):
+                data += more
         except BlockingIOError:
-            return
+            if not data:
+                return
         except OSError:
             data = b""
         if data:
@@ -168,7 +170,8 @@ class RelayedDescriptor:
         """The flags that `poll` gives for the driver's end."""
         if self._unsent:
             self._write()
-        return sum(flags for _, flags in self._poll.poll(0))
+        ready = self._poll.poll(0)
+        return ready[0][1] if ready else 0
 
     def deliver(self, data: bytes) -> None:
         """See `Client`."""

@@ -15,6 +15,7 @@ from .schema import Column, Reach, Schema, kept_schema, own_schemas
 from .stand_ins import TICKS, TIME, rewritten
 from .usage import SEEDED
 
+_RUNNING = frozenset(b"QBE")  # the messages that plan or run a statement
 _TICKS = 1000  # the microseconds that a statement takes if it calls clock_timestamp()
 _STALE = 0.1  # seconds by which clock_timestamp() may lag without a doubt
 
@@ -83,14 +84,16 @@ class SessionClock:
             if sent[0] in b"QP":
                 start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
                 end = sent.index(0, start)
-                sql = rewritten(decoded(sent[start:end], codec), self._database.schema.rules)
+                given = decoded(sent[start:end], codec)
+                if (sql := rewritten(given, self._database.schema.rules)) == given:
+                    continue
                 body = sent[HEADER:start] + encoded(sql, codec) + sent[end:]
                 batch[index] = messages.message(sent[:1], body)
         return b"".join(batch)
 
     def settings(self, statement: Statement) -> list[str]:
         """Note a request, and return the statements that precede it. SET takes no snapshot."""
-        if not (statement.sql and any(kind in statement.kinds for kind in b"QBE")):
+        if not (statement.query.text and _RUNNING.intersection(statement.kinds)):
             return []
         database = self._database
         clock = self._clock
