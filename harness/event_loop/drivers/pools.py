@@ -172,4 +172,6 @@ def _redis_copy(_: Any, pool: Any) -> Any:
 
 def _has_redis_lent(pool: Any, connection: Any) -> bool:
     own = vars(pool)
-    return connection in own.get("_in_use_connections", ()) or connection in own.get("_connections", ())
+    return connection in own.get("_in_use_connections", ()) or connection in own.get(
+        "_connections", ()
+    )
