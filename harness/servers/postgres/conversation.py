@@ -6,7 +6,6 @@ import math
 from collections import deque
 from contextlib import suppress
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 from . import messages, pool, timeouts
 from .backend import Backend, ServerError, rows
@@ -14,11 +13,9 @@ from .clock.control import SessionClock
 from .messages import HEADER, decoded
 from .monitor import Monitor
 from .queries import Trait, query_of, traits_of
+from .shared import SharedState
 from .statements import Statement, StatementReader, with_edits
 from .transactions import PROBE, PROBE_COLUMN, Transaction, may_hide_writes
-
-if TYPE_CHECKING:
-    from .server import PostgresServer
 
 _ANSWERS = {
     ord(kind): answers.encode()
@@ -39,25 +36,26 @@ class Conversation:
     """Raises OSError and ServerError if the server is in trouble."""
 
     def __init__(
-        self, server: PostgresServer, backend: Backend, reader: StatementReader, clock: SessionClock
+        self, shared: SharedState, backend: Backend, reader: StatementReader, clock: SessionClock
     ) -> None:
-        self.server = server
+        self.shared = shared
         self.backend = backend
         self.pid = backend.pid
         self.output: list[bytes] = []
         self.statement = Statement(b"")
         self.traits = frozenset[Trait]()
         """Those of the statement, and of the functions that it calls."""
-        self.since = server.clock.now
+        self.since = shared.clock.now
         """The time at which the statement has begun, or has been answered."""
         self.timeout = ""
         """The timeout on whose behalf the statement is being interrupted."""
+        self.has_waited = False
         self.has_ended = False
         self._reader = reader
         self._clock = clock
         self._routines: list[frozenset[Trait]] = []
         self._history: set[Trait] = set()
-        self._transaction = Transaction(server.prepared.setdefault(backend.login, set()))
+        self._transaction = Transaction(shared.prepared.setdefault(backend.login, set()))
         self._transaction_began = math.inf
         self._owed = deque[tuple[bytes, bool]]()
         """For each open answer, the messages that complete it, and True if it is for us."""
@@ -73,7 +71,7 @@ class Conversation:
     @cached_property
     def monitor(self) -> Monitor:
         """The connection that watches this one."""
-        return self.server.monitor(self.backend.login)
+        return self.shared.monitor(self.backend.login)
 
     @property
     def is_waiting(self) -> bool:
@@ -124,7 +122,8 @@ class Conversation:
     def accept(self, statement: Statement) -> None:
         """Get ready to send a request."""
         self.statement = statement
-        self.since = self.server.clock.now
+        self.has_waited = False
+        self.since = self.shared.clock.now
         self.traits = frozenset()
         self._routines = []
         if not self.is_in_transaction:
@@ -240,14 +239,13 @@ class Conversation:
         fields = messages.error_fields(response, self.statement.codec)
         code = fields.get("C", "")
         severity = fields.get("V", "")
-        has_waited = self in self.server.waits.waiting
-        is_signalled = code == _TERMINATED and Trait.SIGNALS in self.server.traits
+        is_signalled = code == _TERMINATED and Trait.SIGNALS in self.shared.traits
         is_asked_for = is_signalled or fields.get("R") == "exec_stmt_raise"
         if self.timeout and code in (_CANCELLED, _TERMINATED):
             code, text = timeouts.ERRORS[self.timeout]
             response = messages.error(severity, code, text)
-            self.statement.is_contended |= has_waited and not self.statement.query.sleep_edits
-        elif code == _DEADLOCK and has_waited and not self.timeout:
+            self.statement.is_contended |= self.has_waited and not self.statement.query.sleep_edits
+        elif code == _DEADLOCK and self.has_waited and not self.timeout:
             self.statement.name("the victim of a deadlock")
         elif code == _LOCK_NOT_AVAILABLE and fields.get("R") == "ProcessInterrupts":
             self.statement.name("a lock_timeout that a function sets")
@@ -271,12 +269,10 @@ class Conversation:
         statement = self.statement
         self._is_finished = True
         self.timeout = ""
-        self.since = self.server.clock.now
+        self.since = self.shared.clock.now
         self._clock.answered(statement, is_in_transaction=self.is_in_transaction)
-        if Trait.TRIES_LOCK in self.traits and len(self.server.waits.conversations) > 1:
-            statement.is_contended = True
         if statement.commits:
-            self.server.note_commit(has_defined=self._transaction.has_defined)
+            self.shared.note_commit(has_defined=self._transaction.has_defined)
             self._transaction.has_defined = False
         if not (self._has_failed or self._is_copying) and self._may_have_changed_timeouts():
             self.timeouts.read(is_in_transaction=self.is_in_transaction)
@@ -307,9 +303,9 @@ class Conversation:
 
     def catch_up(self) -> None:
         """Fetch the notifications of the commits since the last call."""
-        is_behind = Trait.LISTENS in self._history and self._heard_until < self.server.commits
+        is_behind = Trait.LISTENS in self._history and self._heard_until < self.shared.commits
         if is_behind and not self.is_in_transaction:
-            self._heard_until = self.server.commits
+            self._heard_until = self.shared.commits
             self.listen()
 
     def listen(self) -> None:
@@ -336,19 +332,19 @@ class Conversation:
             self._ask("SELECT pg_advisory_unlock_all()", "UNLISTEN *", "DISCARD TEMP")
             self.output.clear()
 
-    def close(self) -> None:
+    def close(self, *, is_awaited: bool = False) -> None:
         """Roll back, free the locks, and keep the backend if it can be made like a new one."""
         is_kept = False
         try:
             with suppress(OSError, ServerError):
-                is_kept = not self.has_ended and self._release()
+                is_kept = not self.has_ended and self._release(is_awaited=is_awaited)
         finally:
             self._owed.clear()
             self.has_ended = True
             if not is_kept:
                 self.backend.close()
 
-    def _release(self) -> bool:
+    def _release(self, *, is_awaited: bool) -> bool:
         backend = self.backend
         if self._owed or not self._is_finished:
             self.monitor.query(f"SELECT pg_terminate_backend({self.pid})")
@@ -358,8 +354,8 @@ class Conversation:
             backend.exchange(messages.SYNC)
         if self.is_in_transaction:
             backend.query("ROLLBACK")
-        is_noticed = Trait.HOLDS in self._history or bool(self.server.waits.waiting)
-        if Trait.OUTLASTS_DISCARD in self._history or Trait.CHANGES_LOGINS in self.server.traits:
+        is_noticed = Trait.HOLDS in self._history or is_awaited
+        if Trait.OUTLASTS_DISCARD in self._history or Trait.CHANGES_LOGINS in self.shared.traits:
             backend.query("DISCARD ALL")
             return False
         pool.recycle(backend, waits=is_noticed)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from ....support.passwords import hide
 from ..contract import Request, Unschedulable
@@ -14,10 +13,8 @@ from .backend import Login, PasswordNeeded, ServerError
 from .conversation import Conversation
 from .messages import HEADER, decoded, encoded, message
 from .queries import Trait
+from .relay import Relay
 from .statements import Statement, StatementReader
-
-if TYPE_CHECKING:
-    from .server import PostgresServer
 
 _ASK_FOR_PASSWORD = message(b"R", (3).to_bytes(4))
 _UNAVAILABLE = "57P"  # the SQLSTATEs of a server that starts or shuts down
@@ -43,9 +40,10 @@ class PostgresSession:
 
     _login: Login
 
-    def __init__(self, server: PostgresServer) -> None:
-        self._server = server
-        self._waits = server.waits
+    def __init__(self, relay: Relay, sessions: dict[Conversation, PostgresSession]) -> None:
+        self._relay = relay
+        self._sessions = sessions
+        self._waits = relay.waits
         self._reader = StatementReader()
         self._conversation: Conversation | None = None
         self._output: list[bytes] = []
@@ -79,14 +77,14 @@ class PostgresSession:
                 self.has_ended = True
             else:
                 self.is_waiting = True
-                self._server.run(self._conversation, request)
+                self._relay.run(self._conversation, request)
 
     def _open(self, payload: bytes) -> None:
         code = int.from_bytes(payload[4:8])
         if code in (messages.TLS_REQUEST, messages.GSS_REQUEST):
             self._output.append(b"N")
         elif code == messages.CANCEL_REQUEST:
-            for conversation, session in [*self._server.sessions.items()]:
+            for conversation, session in [*self._sessions.items()]:
                 if conversation.backend.key == payload[8:]:
                     session.cancel()
             self.has_ended = True
@@ -105,7 +103,7 @@ class PostgresSession:
         user = given.pop("user", "")
         database = given.pop("database", "") or user
         options = tuple(option for option in given.items() if option[0] not in extensions)
-        self._log_in(Login(self._server.address, user, database, options=options))
+        self._log_in(Login(self._relay.address, user, database, options=options))
 
     def _log_in(self, login: Login) -> None:
         """The client tells us its password, since to ask about locks takes another connection."""
@@ -114,7 +112,7 @@ class PostgresSession:
         try:
             if login in _asks_for_password:
                 raise PasswordNeeded
-            backend = self._server.backend(login)
+            backend = self._relay.backend(login)
         except PasswordNeeded:
             _asks_for_password.add(login)
             self._output.append(_ASK_FOR_PASSWORD)
@@ -125,9 +123,10 @@ class PostgresSession:
             self.has_ended = True
         else:
             self._reader.note_parameters(backend.greeting)
-            clock = self._server.clocks.session(login.database, backend)
-            self._conversation = Conversation(self._server, backend, self._reader, clock)
-            self._server.attach(self._conversation, self)
+            clock = self._relay.clocks.session(login.database, backend)
+            self._conversation = Conversation(self._relay.shared, backend, self._reader, clock)
+            self._relay.attach(self._conversation)
+            self._sessions[self._conversation] = self
             self._output.append(backend.greeting)
 
     def advance(self) -> bytes:
@@ -135,7 +134,7 @@ class PostgresSession:
         if self._is_quiet():
             return b""
         with _blaming_the_server:
-            self._server.do_what_is_due()
+            self._relay.do_what_is_due()
             if self._conversation is not None:
                 self._collect(self._conversation)
         output = b"".join(self._output)
@@ -146,8 +145,8 @@ class PostgresSession:
         conversation = self._conversation
         if conversation is None or self.is_waiting or self._output or conversation.output:
             return False
-        is_due = self._waits.woken or self._waits.deadline <= self._server.clock.now
-        return not is_due and Trait.LISTENS not in self._server.traits
+        is_due = self._waits.woken or self._waits.deadline <= self._relay.clock.now
+        return not is_due and Trait.LISTENS not in self._relay.shared.traits
 
     def _collect(self, conversation: Conversation) -> None:
         woken = self._waits.woken
@@ -163,7 +162,7 @@ class PostgresSession:
         if not self.is_waiting:
             self.blockers = []
         elif not (woken and self.blockers):
-            sessions = self._server.sessions
+            sessions = self._sessions
             blockers = self._waits.blockers(conversation)
             self.blockers = [sessions[other] for other in blockers if other in sessions]
 
@@ -182,7 +181,8 @@ class PostgresSession:
     def close(self) -> None:
         """See `ServerSession`."""
         if (conversation := self._conversation) is not None:
+            del self._sessions[conversation]
             self._conversation = None
             self.is_waiting = False
             with suppress(OSError, ServerError, Unschedulable):  # The next request meets it again.
-                self._server.detach(conversation, has_said_goodbye=self._reader.has_said_goodbye)
+                self._relay.detach(conversation, has_said_goodbye=self._reader.has_said_goodbye)

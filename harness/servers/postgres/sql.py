@@ -100,7 +100,7 @@ def closing_parenthesis(code: str, opening: int) -> int:
 
 def edited(text: str, edits: Iterable[Edit]) -> str:
     """A text after edits that do not overlap."""
-    parts = []
+    parts: list[str] = []
     at = 0
     for start, end, replacement in sorted(edits):
         parts += text[at:start], replacement

@@ -94,7 +94,7 @@ class Waits:
     def remove(self, conversation: Conversation) -> None:
         """Close a conversation, and let those go on that have waited for it."""
         try:
-            self.act(conversation, conversation.close)
+            self.act(conversation, lambda: conversation.close(is_awaited=bool(self.waiting)))
         finally:
             del self.conversations[conversation.pid]
             self.waiting.pop(conversation, None)
@@ -136,7 +136,7 @@ class Waits:
         return True
 
     def _are_ours(self, waiter: Conversation, pids: set[int]) -> bool:
-        is_prepared = PREPARED in pids and any(waiter.server.prepared.values())
+        is_prepared = PREPARED in pids and any(waiter.shared.prepared.values())
         return is_prepared or waiter.monitor.pid in pids or not pids.isdisjoint(self.conversations)
 
     def _bear(self, runner: Conversation, strangers: set[int], seconds: float) -> None:
@@ -173,6 +173,7 @@ class Waits:
                 waiter.statement.name("a lock_timeout that a function sets")
         self.waiting.pop(waiter, None)
         self.waiting[waiter] = wait
+        waiter.has_waited = True
         return True
 
     def _review(self) -> None:
