@@ -32,6 +32,7 @@ from .frames import (
     innermost_line,
     is_pool_worker,
     program_lines,
+    responsible_line,
     thread_stack,
 )
 from .schedule import LATE, ScheduleDecision
@@ -279,6 +280,8 @@ class ScheduledThread(Contender):
         self._back.acquire()
         self.is_held = False
         """True if it stands still until the run ends."""
+        self.started_at = "", 0
+        """The program's file and line that have submitted its job."""
         self.task: object = None
         """The task for which it calls a session."""
         self.errand: Callable[[], None] | None = None
@@ -665,6 +668,7 @@ def submit(
     side = current_group()
     name = scheduler.numbered(f"{owner} job ")
     function = scheduler.faults.hosted_call(function)
+    line = responsible_line(local.thread)
 
     def job() -> Any:
         thread = local.thread
@@ -673,6 +677,7 @@ def submit(
         thread.label = name
         thread.actor = owner
         thread.group = side
+        thread.started_at = line
         try:
             if threads.stepwise is None:  # else the operations on its future are points
                 thread.pause("runs")

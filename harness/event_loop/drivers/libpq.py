@@ -40,6 +40,9 @@ _SETTING = re.compile(
 _SESSION = """
 SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name))
     FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%'
+UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name[1], current_setting(name[1]))
+    FROM pg_policies, regexp_matches(concat(qual, with_check), 'setting[(]''([^'']+)', 'g') name
+    WHERE name[1] LIKE '%.%' AND current_setting(name[1], true) IS NOT NULL
 UNION ALL SELECT format('SET ROLE %I', current_user) WHERE current_user <> session_user
 UNION ALL SELECT format('LISTEN %I', pg_listening_channels())
 UNION ALL SELECT '' WHERE txid_current_if_assigned() IS NOT NULL
@@ -110,16 +113,24 @@ class Origin:
     """They set up its session."""
     descriptor: RelayedDescriptor | None = None
     """Its way to the relay, while the run that has opened it lasts."""
+    doubt: str = ""
+    """Names it, if it cannot be copied or its settings are unknown."""
     _requests: Sequence[Request] = ()
+
+    def is_to_be_copied(self, loop: Any) -> bool:
+        """True if a run that is about to use the connection needs a new one."""
+        if self.doubt:
+            outside.note(outside.Contact.CONNECTED, self.doubt)
+        return self.can_be_copied and not self.serves(loop) and loop.scheduler.ending is None
 
     def serves(self, loop: Any) -> bool:
         """True if the connection is of this run, and no crash has broken it."""
         if self.descriptor is None or self.descriptor.loop is not loop:
             return False
         relayed = self.descriptor.connection
-        return relayed.is_open or not any(
-            has_crashed(loop, x) for x in (relayed.host, relayed.user)
-        )
+        if relayed.is_open or relayed.is_abandoned:
+            return relayed.is_open
+        return not any(has_crashed(loop, user) for user in (relayed.host, relayed.user))
 
     def leave_run(self) -> None:
         """Let go of the run, and keep the requests that may have set up the session."""
@@ -154,7 +165,7 @@ def older_origin(
             finally:
                 _lock(fd, fcntl.LOCK_UN)
     if is_encrypted or not origin.can_be_copied:
-        outside.note(outside.Contact.CONNECTED, f"an earlier connection to {server_of(fd)}")
+        origin.doubt = f"an earlier connection to {server_of(fd)}"
     copied_sockets.add(os.fstat(fd).st_ino)
     return origin
 

@@ -76,7 +76,15 @@ def _connect(real: Callable[..., Any], dsn: str, **options: Any) -> Any:
 def _note_origin(loop: Any, connection: Any) -> None:
     if connection not in _origins and (descriptor := loop.descriptors.find(_fileno(connection))):
         _origins[connection] = Origin(_options(connection), descriptor=descriptor)
-        loop.drivers.at_end.callback(_origins[connection].leave_run)
+        loop.drivers.at_end.callback(_leave_run, loop, weakref.ref(connection))
+
+
+@unscheduled()
+def _leave_run(loop: Any, reference: Callable[[], Any]) -> None:
+    if (connection := reference()) in _origins:
+        _origins[connection].leave_run()
+        if not loop.threads.left_behind:  # One of them may hold its lock.
+            connection.close()
 
 
 @unscheduled()
@@ -115,7 +123,7 @@ def _current(loop: Any, original: Any) -> Any:
     if connection not in _origins and not (connection.closed or connection.async_):
         _origins[connection] = _older_origin(connection)
     origin = _origins.get(connection)
-    if origin is None or origin.serves(loop) or not origin.can_be_copied or loop.scheduler.ending:
+    if origin is None or not origin.is_to_be_copied(loop):
         return connection
     fresh = sys.modules["psycopg2"].connect(**origin.parameters, connection_factory=type(original))
     if setup := origin.setup():

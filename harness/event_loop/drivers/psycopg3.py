@@ -91,8 +91,7 @@ def _using(loop: Any, real: Any, connection: Any, /, *args: Any, **options: Any)
     origin = vars(connection).get(_ORIGIN)
     if origin is None and not connection.closed:
         origin = vars(connection)[_ORIGIN] = _older_origin(connection)
-    is_stale = origin is not None and not (origin.serves(loop) or connection._closed)
-    if is_stale and origin is not None and origin.can_be_copied and not loop.scheduler.ending:
+    if origin is not None and not connection._closed and origin.is_to_be_copied(loop):
         _renew(loop, connection, origin)
     return real(connection, *args, **options)
 

@@ -32,6 +32,7 @@ from .tracing import untraced
 __tracebackhide__ = True  # for pytest
 
 SERVERS = "servers"
+_MOST_ABANDONED = 24  # Beyond that, the pools of many lives would use up the server's connections.
 _NOBODY = object()
 
 
@@ -234,6 +235,9 @@ class ServerConnections:
         owned = [connection for connection in self.open if connection.belongs_to(host)]
         for connection in sorted(owned, key=lambda owned: not owned.session.is_waiting):
             connection.drop()
+        abandoned = [connection for connection in self.open if connection.is_abandoned]
+        for connection in abandoned[:-_MOST_ABANDONED]:
+            connection.break_off()
         self.settle()
 
     def release(self, host: TaskGroup) -> str:
@@ -269,6 +273,8 @@ class ServerConnection:
         """The task or the thread that has used it last."""
         self.is_open = True
         self.has_points = True
+        self.is_abandoned = False
+        """True if nothing has used it since its host crashed."""
         self.is_observers = False
         """True if it was last used to read the state."""
         self._actor = ""
@@ -295,6 +301,7 @@ class ServerConnection:
             self._claim(blocks=blocks)
         self._actor = threads.actor()
         self._blocks = blocks
+        self.is_abandoned = False
         with self._connections.really():
             requests = self.session.requests(data) if self.is_open else ()
         self._unanswered += len(requests)
@@ -472,6 +479,7 @@ class ServerConnection:
             return
         self.host = None
         self.user = None
+        self.is_abandoned = True
         with self._connections.really(), suppress(OSError):
             self.session.forget()
 

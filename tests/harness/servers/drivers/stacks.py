@@ -206,11 +206,12 @@ def django(url):
 
 
 def django_async(url):
-    return (
-        pytest.importorskip("asgiref.sync")
-        .sync_to_async(django(url), thread_sensitive=False)
-        .__call__
-    )
+    bridged = pytest.importorskip("asgiref.sync").sync_to_async(django(url), thread_sensitive=False)
+
+    async def withdraw(amount, **options):
+        return await bridged(amount, **options)
+
+    return withdraw
 
 
 def fastapi(url):

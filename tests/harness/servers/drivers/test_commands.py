@@ -36,7 +36,7 @@ GLOBAL = "sqlalchemy-psycopg", "sqlalchemy-asyncpg", "psycopg-pool", "django"
 @pytest.mark.parametrize("name", ["psycopg2", *when_deep("psycopg", *GLOBAL)])
 def test_a_saved_race_repeats_in_a_new_process(name, postgres, tmp_path):
     def interleave(*options):
-        command = sys.executable, "-m", "quorate", "interleave", "race.py:main", *options
+        command = Path(sys.executable).with_name("quorate"), "interleave", "race.py:main", *options
         variables = os.environ | {"QUORATE_POSTGRES": postgres}
         ended = subprocess.run(
             command, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False

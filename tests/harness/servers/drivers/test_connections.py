@@ -60,6 +60,16 @@ def test_a_global_connection_is_new_in_each_run_and_keeps_its_settings(driver, u
     connection().close()
 
 
+def test_a_global_connection_keeps_the_setting_that_a_policy_reads(driver, database):
+    url = database(f"{SCHEMA}; CREATE POLICY own ON wallet USING (current_setting('a.b') = 'c')")
+    with closing(driver.connect(url)) as connection:
+        value(connection, "SET a.b = 'c'")
+        assert (
+            scheduled(lambda: (value(connection, SPEND), value(connection, "SHOW a.b"))[1]) == "c"
+        )
+        assert value(connection, "SELECT n FROM wallet") == 2
+
+
 def test_a_global_connection_is_new_after_a_crash(driver, url):
     async def program():
         with Host("wallet"):

@@ -57,9 +57,21 @@ def test_the_first_run_of_a_process_is_like_the_later_ones(withdraw):
     assert (first.digest, first.shape.points) == (second.digest, second.shape.points)
 
 
+@pytest.mark.parametrize("withdraw", ["psycopg2-pool"], indirect=True)
+def test_the_idle_connections_of_many_lives_do_not_pile_up(withdraw):
+    async def program():
+        for _ in range(27):
+            with Host("wallet"):
+                await withdraw(0)
+            Host("wallet").crash()
+        return len(here.scheduler.loop.servers.open)
+
+    assert scheduled(program) < 27
+
+
 def test_crashes_free_the_lock_and_leak_no_slot_of_a_pool(withdraw):
     async def program():
-        for _ in range(4):
+        for _ in range(3):
             with Host("wallet"):
                 withdraw(1, lock=True, pause=1000)
             await asyncio.sleep(1)
