@@ -63,6 +63,13 @@ class Contention:
 
 
 @dataclass(frozen=True)
+class SeveralCommits:
+    """A call has stored its work in parts, so that others may have seen half of it."""
+
+    call: int
+
+
+@dataclass(frozen=True)
 class Fault:
     """A crash or a cancellation stops the work of some calls, which may have answered already."""
 
@@ -101,7 +108,9 @@ class FreeRun:
     end: ProcessesEnd
 
 
-Event = Call | Answer | Refusal | Contention | Fault | Reboot | Observation | FreeRun
+Event = (
+    Call | Answer | Refusal | Contention | SeveralCommits | Fault | Reboot | Observation | FreeRun
+)
 
 
 @dataclass

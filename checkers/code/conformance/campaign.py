@@ -242,9 +242,10 @@ class _Campaign:
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
         self.is_on_server = outside.has_relayed()
         if self.is_on_server and is_threaded(self.adapter):
-            from ....harness.event_loop.intercepting import wrap_all_locks
+            from ....harness.event_loop.intercepting import wrap_all_locks_once
 
-            wrap_all_locks()  # also those of the modules that the steps have imported
+            wrap_all_locks_once.cache_clear()  # The steps may have imported modules with locks.
+            wrap_all_locks_once()
         later = list(self._later_parts())
         for at, (stage, weight, work) in enumerate(later, 1):
             if outside.has_connected():  # Workers would disturb each other on that server.

@@ -14,6 +14,7 @@ from ....harness.history import (
     Fault,
     Observation,
     Refusal,
+    SeveralCommits,
 )
 from ....language.values.labels import Label
 from ....traces.partial_states import IGNORE
@@ -38,6 +39,7 @@ class CallSpan:
     is_refused: bool = False
     is_interrupted: bool = False
     has_given_way: bool = False
+    has_parts: bool = False
 
 
 def calls_of(events: Sequence[Event]) -> list[CallSpan]:
@@ -61,6 +63,8 @@ def calls_of(events: Sequence[Event]) -> list[CallSpan]:
             case Refusal(number):
                 calls[number].has_returned = calls[number].is_refused = True
                 calls[number].ended = at
+            case SeveralCommits(number):
+                calls[number].has_parts = True
             case Fault(numbers):
                 for call in map(calls.__getitem__, numbers):
                     call.is_interrupted = True

@@ -91,6 +91,25 @@ class OrderSearch:
             if not any(x.ended <= call.began and x.began < call.began for x in others):
                 for after in dict.fromkeys(self._effects(start, call)):
                     yield from self.placed(after, others)
+                if call.has_parts and self.is_thorough and others:
+                    for half in dict.fromkeys(self._first_halves(start, call.label)):
+                        yield from self.placed(half, [replace(call, has_parts=False), *others])
+
+    def _first_halves(self, before: Explanation, label: Label) -> Iterator[Explanation]:
+        """The spec's own steps for half of a call: the call goes on from them to its usual end."""
+        spec = self._spec
+        ends = set(spec.ends(before.state, [label]))
+        arguments = [value for _, value in label.parameters]
+        for step in spec.successors(before.state):
+            half = step.target
+            if isinstance(half, Trap) or half == before.state or half in ends:
+                continue
+            is_about_same = all(value in arguments for _, value in step.label.parameters)
+            is_related = step.label.action == label.action or is_about_same
+            is_work = step.label.kind not in (*BY_ENVIRONMENT, Kind.TIMEOUT)
+            may_be_half = is_related and is_work and may_replace(step.label, label)
+            if may_be_half and not ends.isdisjoint(spec.ends(half, [label])):
+                yield replace(before.after(step.label, half), is_whole=False)
 
     def _effects(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
         if call.is_interrupted and call.label.kind in (Kind.RESTART, Kind.CRASH):

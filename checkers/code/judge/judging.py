@@ -85,7 +85,8 @@ class Judge:
             case [FreeRun() as run]:
                 return self._of_free_run(search.starts, run)
         found = self._judged(history, search)
-        if search.interrupted and (found.excused or not found):
+        has_parts = any(call.has_parts for call in search.calls)
+        if (search.interrupted or has_parts) and (found.excused or not found):
             search.is_thorough = True
             return self._judged(history, search)
         return found

@@ -18,6 +18,7 @@ from quorate.harness.history import (
     Observation,
     Reboot,
     Refusal,
+    SeveralCommits,
 )
 from quorate.language import Spec, crash, deliver, invariant, request, require
 from quorate.language.base.kinds import Kind
@@ -271,3 +272,30 @@ def test_a_call_that_gives_way_is_no_step_unless_it_claims_one(
         events.append(Contention(0))
     history = History({"balance": 1, "cached": 0}).then(*events, Observation({"balance": 2}))
     assert bool(Judge(observable(under_cpython(Account))).judge(history)) is is_explained
+
+
+class Parcel(Spec):
+    stage: int = 0
+
+    @request
+    def ship(self) -> None:
+        self.stage = 3
+
+    @deliver
+    def pack(self) -> None:
+        require(self.stage == 0)
+        self.stage = 1
+
+    @request
+    def track(self) -> int:
+        return self.stage
+
+
+@pytest.mark.parametrize(
+    ("seen", "facts", "is_explained"),
+    [(1, [SeveralCommits(0)], True), (2, [SeveralCommits(0)], False), (1, [], False)],
+)
+def test_half_a_step_may_be_seen_if_the_spec_has_that_half(seen, facts, is_explained):
+    events = Call(step("ship")), Call(step("track")), Answer(1, seen), Answer(0), *facts
+    history = History({"stage": 0}).then(*events, Observation({"stage": 3}))
+    assert bool(Judge(observable(under_cpython(Parcel))).judge(history)) is is_explained

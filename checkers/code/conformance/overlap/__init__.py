@@ -4,6 +4,8 @@
 `lanes` runs the steps of one. `crashes` has `trials` crash a host or cancel a request at one of the
 `points` of a step. `lost_answers` breaks a connection after a commit. `runner` has what all share.
 
+On a real server, `priorities` orders the trials, and `contention` tells if a step has given way.
+
 A step first runs alone, to find its points: in `declared` if the adapter declares its hosts. For
 other adapters, `probing`, `writes` and `power_loss` infer the node. That inference is a fallback
 and gets no more rules.

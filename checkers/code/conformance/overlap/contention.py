@@ -1,30 +1,35 @@
-"""Reads from the log of the servers if a step has given way to another."""
+"""Reads from the log of the servers how a step has fared beside others."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterator, Sequence
 
 from .....harness.event_loop.servers.connections import LogEntry
+from .....harness.history import Contention, Event, SeveralCommits
 from .cases import Lanes
 from .runner import lane_name
 
 
-def has_given_way(log: Sequence[LogEntry], lane: str, lanes: Lanes) -> bool:
-    """True if a step has met contention and committed nothing, in the log of its call.
+def facts_of(call: int, log: Sequence[LogEntry], lane: str, lanes: Lanes) -> Iterator[Event]:
+    """The events for the judge, from the part of the log during which a lane has made a call.
 
     The threads and jobs of a lane have its name in front. Any other actor may work for any lane.
     """
     names = [lane_name(lanes, at) for at in range(len(lanes))] if log else []
     contended = set()
-    committing = set()
-    for trip in filter(None, (entry.trip for entry in log)):
+    commits = Counter[str]()
+    for trip in {entry.trip for entry in log if entry.trip}:
         owners = (name for name in names if f"{trip.actor} ".startswith(f"{name} "))
         owner = next(owners, trip.actor)
-        if trip.request.is_contended and (owner == lane or owner not in names):
-            contended.add(owner)
-        if trip.request.commits:
-            committing.add(owner)
-    return lane not in committing and bool(contended - committing)
+        if owner == lane or owner not in names:
+            commits[owner] += trip.request.commits
+            if trip.request.is_contended:
+                contended.add(owner)
+    if not commits[lane] and any(not commits[owner] for owner in contended):
+        yield Contention(call)
+    if commits.total() > 1:
+        yield SeveralCommits(call)
 
 
 def remedy(log: Sequence[LogEntry]) -> str:

@@ -19,7 +19,6 @@ from .....harness.event_loop.threads import actor
 from .....harness.history import (
     Answer,
     Call,
-    Contention,
     FreeRun,
     Observation,
     ProcessesEnd,
@@ -35,7 +34,7 @@ from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
 from .cases import IN_TURN, OverlapCase, OverlappingStep, orders
-from .contention import has_given_way, remedy
+from .contention import facts_of, remedy
 from .runner import (
     ClosestOrder,
     TrialSubjects,
@@ -170,8 +169,8 @@ class LaneRun:
         except Exception as error:
             self._advise(error, remedy(log[logged:]))
             raise
-        if number not in self._errors and has_given_way(log[logged:], actor(), self.case.lanes):
-            self.history.add(Contention(number))
+        if number not in self._errors:
+            self.history.events += facts_of(number, log[logged:], actor(), self.case.lanes)
         if answer is None:
             return
         if is_answer(driver, step.label, answer.result):

@@ -23,7 +23,6 @@ from .....harness.history import (
     Answer,
     Call,
     CallerVariables,
-    Contention,
     Fault,
     History,
     Reboot,
@@ -39,7 +38,7 @@ from .....traces.formatting import step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
 from .cases import OverlapCase, OverlappingStep
-from .contention import has_given_way
+from .contention import facts_of
 from .declared import DeclaredHosts
 from .points import CrashPoints
 from .power_loss import InferredHost
@@ -481,8 +480,8 @@ class CrashInOverlap(FaultTrial):
             self._second = self._history.add(Call(second.label))
             is_final = is_answer(driver, second.label, task.result())
             self._history.add(Answer(self._second, task.result(), is_final))
-            if has_given_way(driver.loop.servers.log[logged:], name, self.case.lanes):
-                self._history.add(Contention(self._second))
+            log = driver.loop.servers.log[logged:]
+            self._history.events += facts_of(self._second, log, name, self.case.lanes)
             self._text += f". Meanwhile {step_text(second.label)} has run"
         elif not isinstance(error, StepRefused):
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"

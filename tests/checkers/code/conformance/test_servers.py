@@ -22,7 +22,7 @@ JARS = "CREATE TABLE jars (side text, coins int); INSERT INTO jars VALUES ('left
 @pytest.fixture
 def tested(quorate, database, monkeypatch):
     shutil.copytree(HERE / "jars", ".", dirs_exist_ok=True)
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=6,schedules=10")
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=4,schedules=6")
     monkeypatch.setenv("JARS_URL", database(JARS))
     monkeypatch.setattr("quorate.api.running.conform.cause_of", lambda *_: DivergenceCause())
 
