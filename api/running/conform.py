@@ -15,6 +15,7 @@ from ...checkers.code.stages import CampaignStage
 from ...checkers.result import SecondOpinion
 from ...checkers.specs.string_coverage import untried_in
 from ...harness.adapter import Adapter, Control, KeyedAdapter
+from ...harness.event_loop.schedule import LOST_ANSWER
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
@@ -439,7 +440,9 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 def _named(group: DivergenceGroup, result: Conformance) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
-    if group.race is not None:
+    if (overlap := group.trace.meta.overlap) is not None and overlap.fault == LOST_ANSWER:
+        what = LOST_ANSWER
+    elif group.race is not None:
         what = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
     elif first.beyond:
         what = "beyond"

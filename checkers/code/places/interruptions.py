@@ -7,8 +7,9 @@ them in this order, and not a helper that each of them passes.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise, product
+from itertools import dropwhile, pairwise, product
 
+from ....harness.event_loop.servers.connections import Happening, LogEntry
 from .dependencies import RunDependencies, Weighted
 from .statements import Execution
 
@@ -26,6 +27,19 @@ def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
                 yield from filter(None, (flow.outside(first), first, second, first.caller))
         yield flow.outside(wait)
         yield from (one for one in reversed(run) if one.statement.is_branch)
+
+
+def around_lost_answer(run: Sequence[Execution], log: Sequence[LogEntry]) -> Iterator[Execution]:
+    """Yield the commits after a lost answer, the last effect after it, and its own commit."""
+    since = dropwhile(lambda entry: entry.kind is not Happening.ANSWER_LOST, log)
+    commits = [entry.trip for entry in since if entry.trip and entry.trip.request.commits]
+    lines = [(trip.file, trip.line) for trip in commits]
+    by_line = {(done.visit.code.co_filename, done.visit.line): done for done in run}
+    yield from filter(None, map(by_line.get, lines[1:]))
+    lost = by_line.get(lines[0]) if lines else None
+    later = run[run.index(lost) + 1 :] if lost else run
+    yield from [done for done in reversed(later) if done.has_effect][:1]
+    yield from lost.stack if lost else ()
 
 
 def around_overtaking(run: Sequence[Execution]) -> list[Execution]:

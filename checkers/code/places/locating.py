@@ -18,7 +18,9 @@ from typing import TypeVar, cast
 from ....harness.adapter import AnyAdapter, Control, is_threaded
 from ....harness.event_loop.intercepting import intercepting
 from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.schedule import LOST_ANSWER
 from ....harness.event_loop.scheduler import DelayChooser
+from ....harness.event_loop.servers.connections import LogEntry
 from ....harness.lockstep.line_tracing import (
     ExecutedLine,
     LineEventKind,
@@ -41,7 +43,7 @@ from ..conformance.overlap.runner import lane_name
 from ..interleaving.result import SavedSchedule
 from ..interleaving.running import run
 from ..interleaving.search import run_silenced
-from .interruptions import around_fault, around_overtaking
+from .interruptions import around_fault, around_lost_answer, around_overtaking
 from .ownership import ImplementationCode
 from .ranking import AgreeingStep, ranked
 from .statements import Execution, executions
@@ -126,9 +128,11 @@ class DivergenceLocator:
         tester = tester_of(trace, self.instance, tracer, self.flaws)
         tester.prepare(trace)
         saved, visits = SavedSchedule.of(overlap.schedule), list[ExecutedLine]()
+        log: list[LogEntry] = []
 
         async def program() -> None:
             loop = cast(SimulatedLoop, asyncio.get_running_loop())
+            loop.servers.log = log
             outer, phases = loop.before_turn, [visits]
 
             def before_turn() -> None:
@@ -154,11 +158,15 @@ class DivergenceLocator:
             )
             sys.settrace(None)
         found = [x for x in executions([visits]) if x.visit.code.co_name != "__init__"][-_MOST:]
+        if overlap.fault == LOST_ANSWER:
+            return named(around_lost_answer(found, log))
         return named(around_fault(found) if overlap.fault else around_overtaking(found))
 
 
 def _is_interrupted(overlap: StepOverlap, loop: SimulatedLoop) -> bool:
     """True once the fault has come, or a second step has begun while the first is held for it."""
+    if overlap.fault == LOST_ANSWER:  # The mistake is in what the step does afterwards.
+        return bool(loop.scheduler.taken) and loop.scheduler.fault_free
     names = {getattr(one, "label", None) for one in asyncio.all_tasks(loop)}
     is_held = bool(overlap.lanes[1:]) and lane_name(overlap.lanes, 1) in names
     return is_held or any(one.kind == overlap.fault for one, _ in loop.scheduler.taken)

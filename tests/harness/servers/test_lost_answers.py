@@ -77,6 +77,9 @@ def test_right_code_gets_no_alarm(conform, adapter, method):
 def test_a_wrong_reaction_is_found_and_repeats(conform, monkeypatch, adapter, method, words):
     found = conform(adapter, method)
     assert words in found.reason, found
+    places = [place["text"] for place in found.document()["places"]]
+    assert places
+    assert "refunds" not in method or "self.charged -= 1" in places
     (trace,) = found.evidence.saved
     again = api.replay(trace, against=f"shop_adapter.py:{adapter}")
     assert "answer_lost" in str(again.document())
