@@ -68,6 +68,7 @@ class _DescriptorWatch:
         self.events_left = _EVENTS
         self._any = any_descriptor
         self._free = self._lowest_free()
+        self._older = set(map(inode, _open_descriptors()))
 
     def __call__(self, frame: FrameType, event: str, _: object) -> None:
         self.events_left -= 1
@@ -76,7 +77,8 @@ class _DescriptorWatch:
         elif event != "c_call" and is_foreign(frame.f_code.co_filename):
             before = self._free
             self._free = self._lowest_free()
-            for server in filter(None, map(_unscheduled_server, range(before, self._free))):
+            new = (fd for fd in range(before, self._free) if inode(fd) not in self._older)
+            for server in filter(None, map(_unscheduled_server, new)):
                 self._record.servers.add(server)
                 self._record.add(Contact.CONNECTED, innermost_line(thread_stack(frame)))
 
@@ -92,14 +94,11 @@ class _DescriptorWatch:
 @contextmanager
 def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
     """Note the connections that are open already, if they are used within the block."""
-    with unscheduled():
-        numbers = [int(name) for name in os.listdir("/dev/fd")]
+    numbers = _open_descriptors()
     if "ray" in sys.modules:  # Its connections are busy at any time.
         numbers = []
     peers = {fd: _unscheduled_server(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
     servers = {fd: peer for fd, peer in peers.items() if peer not in ("", _UNKNOWN)}
-    with unscheduled():
-        inodes = {fd: os.fstat(fd).st_ino for fd in servers}
     with ExitStack() as stack:
         edges: Any = None
         if servers and hasattr(select, "epoll"):
@@ -110,8 +109,21 @@ def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
             edges.poll(0)
         yield
         for fd in servers if edges is None else dict(edges.poll(0)):
-            if servers[fd] not in record.servers and inodes[fd] not in copied_sockets:
+            if servers[fd] not in record.servers and inode(fd) not in copied_sockets:
                 record.add(Contact.CONNECTED, f"an earlier connection to {servers[fd]}")
+
+
+def inode(fd: int) -> int:
+    """Tells a socket from an earlier one with the same number."""
+    try:
+        return os.fstat(fd).st_ino
+    except OSError:
+        return 0
+
+
+def _open_descriptors() -> list[int]:
+    with unscheduled():
+        return [int(name) for name in os.listdir("/dev/fd")]
 
 
 def _unscheduled_server(fd: int) -> str:

@@ -129,7 +129,7 @@ class Origin:
             return False
         relayed = self.descriptor.connection
         if relayed.is_open or relayed.is_abandoned:
-            return relayed.is_open
+            return bool(relayed.is_open)
         return not any(has_crashed(loop, user) for user in (relayed.host, relayed.user))
 
     def leave_run(self) -> None:

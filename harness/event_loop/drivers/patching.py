@@ -5,23 +5,25 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from importlib import import_module
 from importlib.machinery import ModuleSpec
 from typing import Any
 
-_CHANGES = {
-    "psycopg": "psycopg3.changes",
-    "psycopg2": "psycopg2.changes",
-    "asyncpg": "asyncpg.changes",
-    "psycopg_pool": "pools.psycopg_changes",
-    "psycopg2.pool": "pools.psycopg2_changes",
-    "redis.connection": "pools.redis_changes",
-    "redis.asyncio.connection": "pools.redis_changes",
-    "sqlalchemy.dialects.postgresql": "sqlalchemy.changes",
-    "django.db.utils": "django.connection_changes",
-    "django.utils.asyncio": "django.guard_changes",
-    "anyio._backends._asyncio": "anyio.changes",
-    "asgiref.sync": "django.asgiref_changes",
+from . import anyio, asyncpg, django, pools, psycopg2, psycopg3, sqlalchemy
+from .runs import Changes
+
+_CHANGES: dict[str, Callable[[Any], Changes]] = {
+    "psycopg": psycopg3.changes,
+    "psycopg2": psycopg2.changes,
+    "asyncpg": asyncpg.changes,
+    "psycopg_pool": pools.psycopg_changes,
+    "psycopg2.pool": pools.psycopg2_changes,
+    "redis.connection": pools.redis_changes,
+    "redis.asyncio.connection": pools.redis_changes,
+    "sqlalchemy.dialects.postgresql": sqlalchemy.changes,
+    "django.db.utils": django.connection_changes,
+    "django.utils.asyncio": django.guard_changes,
+    "anyio._backends._asyncio": anyio.changes,
+    "asgiref.sync": django.asgiref_changes,
 }
 """For a library's module, the function of this package that lists its `Changes`."""
 
@@ -48,11 +50,9 @@ class _ImportWatcher:
     def change(self, name: str, module: Any) -> None:
         if getattr(module, "__spec__", None) is None:  # It is a mock.
             return
-        ours, function = _CHANGES[name].split(".")
-        changes = getattr(import_module(f".{ours}", __package__), function)
         # The connections of a release with other internals are named as unscheduled.
         with suppress(AttributeError):
-            for change in [*changes(module)]:
+            for change in [*_CHANGES[name](module)]:
                 self._assign(*change)
 
     def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:

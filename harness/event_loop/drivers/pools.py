@@ -114,7 +114,7 @@ def _unless_shrinking(_: Any, real: Any, pool: Any, task: Any) -> None:
 
 
 def _psycopg_copy(kind: Any, loop: Any, pool: Any) -> Any:
-    names = inspect.signature(kind.__init__).parameters
+    names = ["conninfo", *inspect.unwrap(kind.__init__).__kwdefaults__]
     given = {name.lstrip("_"): value for name, value in vars(pool).items()}
     fresh = as_copy(copy.copy(pool))
     kind.__init__(fresh, **{name: given[name] for name in names if name in given}, open=False)

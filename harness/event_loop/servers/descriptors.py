@@ -18,7 +18,7 @@ from typing import Any
 
 from ...servers.contract import Address
 from ...servers.postgres.server import PostgresServer
-from ..real_sockets import RELAY_PREFIX, server_of
+from ..real_sockets import RELAY_PREFIX, inode, server_of
 from ..scheduler import unscheduled
 from ..threads import wait
 
@@ -66,7 +66,7 @@ class RelayedDescriptors:
     def find(self, fd: int) -> RelayedDescriptor | None:
         """The relay's side of a descriptor, if it leads there."""
         if (known := self.open.get(fd)) is not None:
-            if known.inode == _inode(fd):
+            if known.inode == inode(fd):
                 return known
             del self.open[fd]
         if fd < 0 or not self._listeners or (path := server_of(fd)) not in self._listeners:
@@ -112,7 +112,7 @@ class RelayedDescriptor:
         self.is_swept = True
         """False while a real thread writes to it, at times that no run repeats."""
         self._fd = fd
-        self.inode = _inode(fd)
+        self.inode = inode(fd)
         self._end = end
         self._unsent = bytearray()
         with unscheduled():
@@ -191,11 +191,3 @@ class RelayedDescriptor:
     def _write(self) -> None:
         with suppress(OSError):  # It is full, or closed.
             del self._unsent[: self._end.send(self._unsent)]
-
-
-def _inode(fd: int) -> int:
-    """Tells a socket from an earlier one with the same number."""
-    try:
-        return os.fstat(fd).st_ino
-    except OSError:
-        return 0

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.servers.drivers.stacks import SCHEMA
 
 PROGRAM = """
@@ -49,6 +49,6 @@ def test_a_saved_race_repeats_in_a_new_process(name, postgres, tmp_path):
     (tmp_path / "schema.sql").write_text(SCHEMA)
     (tmp_path / "stacks.py").write_text(Path(__file__).with_name("stacks.py").read_text())
     (tmp_path / "race.py").write_text(PROGRAM.format(name=name))
-    interleave("--workers", "2", "--time-limit", "200")
+    interleave("--workers", by_depth("1", "2"), "--time-limit", "200")
     (saved,) = tmp_path.glob("quorate-traces/*.json")
     interleave("--schedule", str(saved))

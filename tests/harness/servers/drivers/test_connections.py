@@ -15,7 +15,9 @@ from functools import cache
 import pytest
 
 from quorate.harness import Host
+from quorate.harness.event_loop.real_sockets import _watching
 from quorate.harness.event_loop.scheduler import AbortKind, here
+from quorate.harness.outside import OutsideRecord
 from quorate.tests.harness.servers.drivers.stacks import SCHEMA, django_model
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 
@@ -96,6 +98,17 @@ def test_a_connection_that_the_program_closes_stays_closed(driver, url):
     with closing(driver.connect(url)) as connection:
         scheduled(program)
         assert not connection.closed
+
+
+def test_an_older_connection_that_is_not_used_is_not_named(driver, url):
+    record = OutsideRecord()
+    gaps = [os.open(os.devnull, os.O_RDONLY) for _ in range(2)]
+    with closing(driver.connect(url)):
+        for gap in gaps:
+            os.close(gap)
+        with _watching(record):
+            scheduled(lambda: driver.connect(url).close())
+    assert not record.servers
 
 
 def test_threads_share_a_connection(driver, url):
