@@ -102,12 +102,13 @@ def test_a_connection_that_the_program_closes_stays_closed(driver, url):
 
 def test_an_older_connection_that_is_not_used_is_not_named(driver, url):
     record = OutsideRecord()
-    gaps = [os.open(os.devnull, os.O_RDONLY) for _ in range(2)]
+    gaps = [os.open(os.devnull, os.O_RDONLY) for _ in range(5)]
     with closing(driver.connect(url)):
         for gap in gaps:
             os.close(gap)
         with _watching(record):
-            scheduled(lambda: driver.connect(url).close())
+            for filled in [os.open(os.devnull, os.O_RDONLY) for _ in gaps]:
+                os.close(filled)
     assert not record.servers
 
 
