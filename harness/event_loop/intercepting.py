@@ -43,11 +43,11 @@ from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
-from .servers.tracing import untraced
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, sleeping_virtually
+from .tracing import untraced
 
 __tracebackhide__ = True  # for pytest
 _MISSING = object()

@@ -24,8 +24,8 @@ from typing import Any
 from ..servers.protocols import is_database_library
 from ..user_errors import is_foreign, is_own
 from .scheduler import here
-from .servers.tracing import LAYS_POINTS
 from .threads import SimulatedLock, ThreadScheduler, local
+from .tracing import LAYS_POINTS
 
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
 """The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""

@@ -47,8 +47,8 @@ from .scheduler import (
     here,
     unscheduled,
 )
-from .servers.tracing import untraced
 from .stepwise import Contender, StepwiseOrder
+from .tracing import untraced
 
 THREAD_PREFIX = "thread "
 """Begins the name of a thread that the program starts. Saved schedules have such names."""

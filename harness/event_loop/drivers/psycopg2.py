@@ -16,7 +16,7 @@ from typing import Any
 
 from .. import switching
 from ..scheduler import here, unscheduled
-from ..servers.tracing import untraced
+from ..tracing import untraced
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 

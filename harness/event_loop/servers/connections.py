@@ -27,7 +27,7 @@ from ..frames import responsible_line
 from ..hosts import running_actor
 from ..resources import Point, PointKind
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
-from .tracing import untraced
+from ..tracing import untraced
 
 __tracebackhide__ = True  # for pytest
 
