@@ -22,7 +22,7 @@ JARS = "CREATE TABLE jars (side text, coins int); INSERT INTO jars VALUES ('left
 @pytest.fixture
 def tested(quorate, database, monkeypatch):
     shutil.copytree(HERE / "jars", ".", dirs_exist_ok=True)
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=4,schedules=6")
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=4")
     monkeypatch.setenv("JARS_URL", database(JARS))
     monkeypatch.setattr("quorate.api.running.conform.cause_of", lambda *_: DivergenceCause())
 
@@ -31,6 +31,7 @@ def tested(quorate, database, monkeypatch):
         made = f"Adapter(os.environ['JARS_URL'], *{(style, hosts, locks_first, options)!r})"
         Path(name).write_text(f"import os\nfrom jar_adapter import Adapter\nmade = {made}\n")
         words = "--against", f"{name}:made", "--stages", stage, "--workers", 1, "--json", "-"
+        words += "--schedules", 6 if spec == "Jars" else 24
         ran = quorate("conform", f"jars.py:{spec}", *words, "--time-limit", 600)
         assert ran.status in (0, 1), ran.out + ran.err
         return ran.json
@@ -49,9 +50,7 @@ def replayed(quorate, found, against):
 EVERY_WAY = [*product(["blocking", "threaded", "async"], [True, False])]
 
 
-@pytest.mark.parametrize(
-    ("style", "hosts"), by_depth([("blocking", False), ("async", True)], EVERY_WAY)
-)
+@pytest.mark.parametrize(("style", "hosts"), by_depth([("async", True)], EVERY_WAY))
 def test_a_crash_drops_only_its_own_connections_and_runs_no_finally(quorate, tested, style, hosts):
     right = tested("crashes", style, hosts=hosts)
     assert complaints(right) == []
@@ -73,7 +72,7 @@ def test_a_step_overtakes_another_between_two_requests(quorate, tested, style):
 
 
 def test_code_that_blocks_the_loop_is_told_to_use_threads(tested):
-    (doubt,) = tested("overlaps", "blocking", lock="")["doubts"]
+    (doubt,) = tested("transitions,overlaps", "blocking", lock="")["doubts"]
     assert "threaded = True" in doubt["remedy"]
 
 
