@@ -9,8 +9,9 @@ import pytest
 from quorate.benchmarks.mistakes.planting import EXAMPLES, lift_time_limit, planted
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, sample
+from quorate.tests.harness.servers.fixtures import postgres
 
-__all__ = ["own_imports", "quorate"]
+__all__ = ["own_imports", "postgres", "quorate"]
 
 NAMES = sorted(file.parent.name for file in EXAMPLES.glob("*/pyproject.toml"))
 ONLY_SAMPLED_STAGES = """
@@ -26,6 +27,12 @@ def check_code(check_code):
 @pytest.fixture(autouse=True)
 def size_of_campaigns(monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("states=20,runs=0,crashes=10,schedules=20", ","))
+
+
+@pytest.fixture(autouse=True)
+def server_of_the_example(name, request, monkeypatch):
+    if (EXAMPLES / name / "schema.sql").exists():
+        monkeypatch.setenv("QUORATE_POSTGRES", request.getfixturevalue("postgres"))
 
 
 @pytest.mark.parametrize("name", NAMES)

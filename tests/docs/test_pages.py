@@ -31,8 +31,9 @@ from quorate.harness.event_loop.intercepting import intercepting
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.harness.servers.fixtures import postgres, redis_server
 
-__all__ = ["own_imports", "quorate"]
+__all__ = ["own_imports", "postgres", "quorate", "redis_server"]
 
 DOCS = Path(__file__).parents[2] / "docs"
 BLOCK = re.compile(
@@ -125,6 +126,7 @@ PAGES = {  # each with the pages whose files it continues
     "test-your-code.md": LEASE,
     "library.md": LEASE,
     "own-raft.md": (),
+    "databases.md": (),
     "kafka.md": (),
     "from-tla.md": (),
     "language.md": (),
@@ -162,7 +164,9 @@ def interception() -> Iterator[None]:
 
 @pytest.mark.parametrize("page", PAGES)
 @pytest.mark.usefixtures("interception")
-def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch) -> None:
+def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> None:
+    for server in ("postgres", "redis_server") if page == "databases.md" else ():
+        request.getfixturevalue(server)
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.delenv("COLUMNS")
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=20,schedules=40", ","))
