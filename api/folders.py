@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ..support.errors import UsageError
 from ..support.files import write_whole
+from ..support.passwords import without_passwords
 from .observer import notify
 
 DEFAULT_TRACE_DIR = Path("quorate-traces")
@@ -66,7 +67,7 @@ def require_file(path: Path, what: str) -> None:
 def write_or_note(path: Path, text: str, option: str) -> bool:
     """Write the file of an option and return True. A failure is only noted, to keep the verdict."""
     try:
-        write_whole(path, text)
+        write_whole(path, without_passwords(text))
     except OSError as error:
         notify(f"error: {option} {path}: not written: {error.strerror}")
         return False

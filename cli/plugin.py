@@ -60,7 +60,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 def pytest_runtest_logreport(report: pytest.TestReport | pytest.CollectReport) -> None:
     """Mask passwords in tracebacks and captured output, once Quorate has been told one."""
     passwords = sys.modules.get("quorate.support.passwords")
-    if passwords is None or not passwords.known:
+    if passwords is None or not passwords.known():
         return
     masked = passwords.without_passwords
     report.sections = [(title, masked(text)) for title, text in report.sections]

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..language import Spec
 from ..language.base.sources import is_generated
-from ..support.passwords import without_passwords
+from ..support.passwords import error_without_passwords
 from .adapter import AnyAdapter, Control
 
 _OURS = Path(__file__).parents[1]
@@ -42,7 +42,7 @@ class RemoteException(Exception):
 
 def error_line(error: BaseException) -> str:
     """Type, message and place of an exception. The place is the user's, not Python's."""
-    message = " ".join(without_passwords(str(error)).split())
+    message = " ".join(error_without_passwords(str(error)).split())
     if isinstance(error, RemoteException):
         return message
     text = f"{type(error).__name__}: {message}" if message else type(error).__name__

@@ -14,8 +14,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO, TextIO, cast
 
-from .passwords import without_passwords
-
 _MARKS = (
     (codecs.BOM_UTF32_LE, "utf-32"),
     (codecs.BOM_UTF32_BE, "utf-32"),
@@ -112,8 +110,7 @@ def lines_of(text: str) -> list[str]:
 
 
 def write_whole(path: Path, text: str) -> None:
-    """Write a file whole, or leave what is there. Passwords are masked. Raises OSError."""
-    text = without_passwords(text)
+    """Write a file whole, or leave what is there. Raises OSError."""
     path = Path(os.path.realpath(path))  # a link stays one
     if path.exists() and not path.is_file():  # a pipe or a device
         path.write_text(text, encoding="utf-8")

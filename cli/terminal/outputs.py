@@ -58,7 +58,7 @@ class OutputTarget:
                 sys.stdout.write(plain(text) if sys.stdout.isatty() else without_passwords(text))
         elif self._path is not None:
             try:
-                write_whole(self._path, text)
+                write_whole(self._path, without_passwords(text))
             except OSError as error:
                 say(f"error: {self._option} {self._path}: not written: {error.strerror}")
                 return False

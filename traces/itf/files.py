@@ -71,8 +71,8 @@ def encode_header(meta: TraceMeta) -> dict[str, Json]:
         "outcome": meta.outcome.value,
         "engine": meta.engine,
         "versions": dict(meta.versions),
-        "command": meta.command,
-        "note": meta.note,
+        "command": without_passwords(meta.command),
+        "note": without_passwords(meta.note),
     }
 
 
@@ -143,7 +143,6 @@ def _compact(item: Json) -> str:
 
 def write_atomically(path: Path, text: str) -> None:
     """Write the text of a trace, with the folders above it. Raises TraceError."""
-    text = without_passwords(text)
     temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
     try:
         path.parent.mkdir(parents=True, exist_ok=True)

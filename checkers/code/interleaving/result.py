@@ -16,6 +16,7 @@ from ....support.earlier_arguments import convert_texts, earlier_arguments
 from ....support.errors import UsageError
 from ....support.files import read_text, write_whole
 from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences
+from ....support.passwords import without_passwords
 from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
 from ....traces.display.statements import statement_lines
@@ -266,7 +267,8 @@ class Interleaving:
     def save(self, path: Path, program: str) -> str:
         """Write the failing schedule to a file. Return the reason if that fails."""
         assert self.saved is not None
-        about = {"program": program, "failure": self.reason, **self.saved.document()}
+        reason = without_passwords(self.reason)
+        about = {"program": program, "failure": reason, **self.saved.document()}
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             write_whole(path, json.dumps(about, indent=2) + "\n")

@@ -10,6 +10,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
+from ....support.passwords import hide
 from ... import outside
 from ...servers.contract import Address, Request
 from ...servers.postgres import tls
@@ -79,6 +80,7 @@ def routed(
         return given
     key = str(given), *map(os.environ.get, _VARIABLES)
     if key not in _numbers:
+        hide(str(given.get("password") or ""))  # The traceback of a failed login shows it.
         with unobserved(), closing(connect(**given)) as real:
             _destinations.append(_destination(real.info, options(real)))
         _numbers[key] = len(_destinations) - 1

@@ -1,5 +1,6 @@
 """Whole processes: what they share, what they show, and what they leave behind."""
 
+import mmap
 import os
 import signal
 import subprocess
@@ -13,12 +14,15 @@ import pytest
 from quorate.api import conform
 from quorate.api.cache.digests import identity
 from quorate.harness import postgres_url
+from quorate.support import passwords
+from quorate.support.files import write_whole
 from quorate.support.keeper import kept
 from quorate.support.limits import Deadline
 from quorate.support.passwords import hide, without_passwords
 from quorate.support.processes import ProcessPool
 from quorate.support.programs import scratch_folder
 from quorate.tests.depth import when_deep
+from quorate.traces.itf.files import write_atomically
 
 psycopg = pytest.importorskip("psycopg")
 
@@ -127,9 +131,27 @@ def test_a_module_that_asks_for_a_database_has_no_digest(tmp_path, monkeypatch):
         ("KeyError: {}", "t0ld-before"),
         ("login(password=1) at redis:6379", ""),
         ("postgresql://db:5432/a?user=b@c", ""),
+        ("<td>redis://db:6379</td><td>@request", ""),
     ],
 )
 def test_passwords_are_masked(text, password):
     hide("t0ld-before")
     hide("postgres")
     assert without_passwords(text.format(password)) == text.format("***")
+
+
+def test_nothing_is_masked_until_some_fork_has_logged_in(monkeypatch):
+    monkeypatch.setattr(passwords, "_own", set())
+    monkeypatch.setattr(passwords, "_shared", mmap.mmap(-1, 100))
+    text = "redis://:pw@db t0ld-to-a-fork"
+    assert without_passwords(text) == text
+    assert [done.result() for done in ProcessPool().run(hide, ["t0ld-to-a-fork"])] == [None]
+    assert without_passwords(text) == "redis://:***@db ***"
+
+
+@pytest.mark.parametrize("write", [write_whole, write_atomically])
+def test_data_that_is_read_back_is_not_masked(write, tmp_path):
+    hide("my-own-shop")
+    text = '{"model": "my-own-shop/design.py:Shop", "primary": "redis://:old@a"}'
+    write(tmp_path / "trace", text)
+    assert (tmp_path / "trace").read_text() == text
