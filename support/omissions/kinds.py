@@ -560,6 +560,12 @@ class OmissionKind(Enum):
         "if runs need it, write it in the schema, in `start`, or in a fixture of the function",
     )
     """Each run gets a database in the initial state, and not the one that the URL names."""
+    OLDER_CONNECTION = (
+        _DOUBT,
+        "the verdict may depend on a connection that is older than the runs: {}",
+        "open that connection in the test, or in the adapter's `start`",
+    )
+    """A run could not get an exact copy of a global connection to PostgreSQL."""
     KEPT_SCHEMA = (
         _DOUBT,
         "the verdict may depend on SQL in a database that Quorate may not change: {}",
@@ -756,6 +762,7 @@ INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
 TURNING_FAILURES = frozenset(
     {
         OmissionKind.WRITTEN_OUTSIDE_RUNS,
+        OmissionKind.OLDER_CONNECTION,
         OmissionKind.KEPT_SCHEMA,
         OmissionKind.DATED_ROWS,
         OmissionKind.UNCONTROLLED_SERVER,

@@ -10,13 +10,17 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
+from ....support.omissions import OmissionKind
 from ....support.passwords import hide
 from ... import outside
 from ...servers.contract import Address, Request
 from ...servers.postgres import tls
+from ...servers.postgres.sql import commands, masked
+from ...servers.postgres.statements import Statement
 from ...servers.protocols import known_servers
 from ..real_sockets import RELAY_PREFIX, copied_sockets, server_of
 from ..scheduler import here
+from ..servers.connections import RoundTrip
 from ..servers.descriptors import RelayedDescriptor
 from .runs import has_crashed, unobserved
 
@@ -38,12 +42,24 @@ _SETTING = re.compile(
     r"(SET(?! (LOCAL|TRANSACTION|CONSTRAINTS))|RESET|(UN)?LISTEN|SELECT set_config)\b",
     re.IGNORECASE,
 )
+_CUSTOM_READ = re.compile(r"""(?:current_setting\s*\(\s*'|\bshow\s+"?)(\w+\.[\w.]+)""")
+_CUSTOM_WRITE = re.compile(
+    r"""(?:set_config\s*\(\s*'|set\s+(?:local\s+|session\s+)?"?|-c\s*|--)(\w+\.[\w.]+)"""
+)
+_ON_SETTINGS = re.compile(r"current_setting|set_config|(^|;)\s*(show|set|reset)\b", re.IGNORECASE)
+# The server does not list custom settings, so their names come from the stored SQL that reads them.
 _SESSION = """
+WITH stored (code) AS (
+    SELECT concat(qual, with_check) FROM pg_policies
+    UNION ALL SELECT pg_get_functiondef(oid) FROM pg_proc WHERE oid >= 16384 AND prokind <> 'a'
+    UNION ALL SELECT pg_get_ruledef(oid) FROM pg_rewrite WHERE oid >= 16384
+    UNION ALL SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE oid >= 16384
+    UNION ALL SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef
+), custom AS (SELECT DISTINCT regexp_matches(code, 'setting *[( ]+''+([^'']+)', 'gi') FROM stored)
 SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name))
     FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%'
 UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name[1], current_setting(name[1]))
-    FROM pg_policies, regexp_matches(concat(qual, with_check), 'setting[(]''([^'']+)', 'g') name
-    WHERE name[1] LIKE '%.%' AND current_setting(name[1], true) IS NOT NULL
+    FROM custom AS found (name) WHERE name[1] LIKE '%.%' AND current_setting(name[1], true) IS NOT NULL
 UNION ALL SELECT format('SET ROLE %I', current_user) WHERE current_user <> session_user
 UNION ALL SELECT format('LISTEN %I', pg_listening_channels())
 UNION ALL SELECT '' WHERE txid_current_if_assigned() IS NOT NULL
@@ -115,14 +131,18 @@ class Origin:
     """They set up its session."""
     descriptor: RelayedDescriptor | None = None
     """Its way to the relay, while the run that has opened it lasts."""
-    doubt: str = ""
-    """Names it, if it cannot be copied or its settings are unknown."""
+    server: str = ""
+    """The address, if the connection or its original was opened outside the runs."""
+    is_encrypted: bool = False
     _requests: Sequence[Request] = ()
 
     def is_to_be_copied(self, loop: Any) -> bool:
         """True if a run that is about to use the connection needs a new one."""
-        if self.doubt:
-            outside.note(outside.Contact.CONNECTED, self.doubt)
+        if not self.can_be_copied:
+            outside.note(outside.Contact.CONNECTED, f"an earlier connection to {self.server}")
+            _name(f"all runs and workers share the session at {self.server}")
+        elif self.is_encrypted:
+            _name(f"its copy lacks the settings of the TLS session at {self.server}")
         return self.can_be_copied and not self.serves(loop) and loop.scheduler.ending is None
 
     def serves(self, loop: Any) -> bool:
@@ -136,9 +156,8 @@ class Origin:
 
     def leave_run(self) -> None:
         """Let go of the run, and keep the requests that may have set up the session."""
-        if (descriptor := self.descriptor) is not None:
-            own = (x for x in descriptor.loop.servers.log if x.connection is descriptor.connection)
-            self._requests = [entry.trip.request for entry in own if entry.trip is not None]
+        if self.descriptor is not None:
+            self._requests = [trip.request for trip in _trips(self.descriptor)]
             self.descriptor = None
 
     @property
@@ -146,19 +165,47 @@ class Origin:
         """False if the session has uncommitted changes, or objects of its own."""
         return all(self.statements)
 
-    def setup(self) -> str:
-        """The SQL that gives a new session the settings of this one."""
+    def set_up(self, copy: Origin, execute: Callable[[str], object]) -> None:
+        """Give a new session the settings of this one."""
+        assert copy.descriptor is not None
         self.leave_run()
         texts = (request.text for request in self._requests if not request.has_failed)
-        parts = (part.strip() for text in texts for part in text.split(";"))
-        return "; ".join([*self.statements, *filter(_SETTING.match, parts)])
+        parts = (text[x.start : x.end].strip() for text in texts for x in commands(masked(text)))
+        copy.statements = [*self.statements, *filter(_SETTING.match, parts)]
+        copy.server = self.server
+        if setup := "; ".join(copy.statements):
+            with copy.descriptor.without_points():
+                execute(setup)
+        if self.server:
+            given = f"{setup} {self.parameters.get('options', '')}"
+            copy.descriptor.loop.drivers.at_end.callback(_name_unset, copy.descriptor, given)
+
+
+def _trips(descriptor: RelayedDescriptor) -> list[RoundTrip]:
+    log = descriptor.loop.servers.log
+    return [entry.trip for entry in log if entry.connection is descriptor.connection and entry.trip]
+
+
+def _name_unset(descriptor: RelayedDescriptor, setup: str) -> None:
+    """Name the custom settings that a copy has read, and that only its original may have."""
+    assigned = set(_CUSTOM_WRITE.findall(setup.lower()))
+    for trip in _trips(descriptor):
+        if isinstance(trip.request, Statement) and _ON_SETTINGS.search(trip.request.query.text):
+            text = trip.request.text.lower()
+            assigned.update(_CUSTOM_WRITE.findall(text))
+            for name in set(_CUSTOM_READ.findall(text)) - assigned:
+                _name(f"its copy lacks the setting {name}", trip.place)
+
+
+def _name(problem: str, where: str = "") -> None:
+    outside.note_omission(OmissionKind.OLDER_CONNECTION.of(problem), where)
 
 
 def older_origin(
     parameters: Parameters, fd: int, query: Callable[[str], list[str]], *, is_encrypted: bool
 ) -> Origin:
     """Ask a real connection about its session. Other processes may have inherited it too."""
-    origin = Origin(parameters)
+    origin = Origin(parameters, server=server_of(fd), is_encrypted=is_encrypted)
     if not is_encrypted:  # Else the state of its cipher would change for this process alone.
         with unobserved():
             _lock(fd, fcntl.LOCK_EX)
@@ -166,8 +213,6 @@ def older_origin(
                 origin.statements = query(_SESSION)
             finally:
                 _lock(fd, fcntl.LOCK_UN)
-    if is_encrypted or not origin.can_be_copied:
-        origin.doubt = f"an earlier connection to {server_of(fd)}"
     copied_sockets.add(os.fstat(fd).st_ino)
     return origin
 

@@ -126,11 +126,7 @@ def _current(loop: Any, original: Any) -> Any:
     if origin is None or not origin.is_to_be_copied(loop):
         return connection
     fresh = sys.modules["psycopg2"].connect(**origin.parameters, connection_factory=type(original))
-    if setup := origin.setup():
-        descriptor = loop.descriptors.find(_fileno(fresh))
-        with descriptor.without_points(), fresh:
-            _plain_cursor(fresh).execute(setup)
-        _origins[fresh].statements = [setup]
+    origin.set_up(_origins[fresh], partial(_commit, fresh))
     with loop.descriptors.find(_fileno(fresh)).without_points():
         for name in _SETTINGS:
             if getattr(fresh, name) != getattr(connection, name):
@@ -139,6 +135,11 @@ def _current(loop: Any, original: Any) -> Any:
         getattr(fresh, name, {}).update(getattr(connection, name, {}))
     _copies(loop)[original] = fresh
     return fresh
+
+
+def _commit(connection: Any, sql: str) -> None:
+    with connection:
+        _plain_cursor(connection).execute(sql)
 
 
 def _plain_cursor(connection: Any) -> Any:

@@ -139,10 +139,7 @@ def _renew(loop: Any, connection: Any, origin: Origin) -> None:
         name: value for name, value in vars(fresh).items() if name in (*_OF_SESSION, _ORIGIN)
     }
     session["lock"] = asyncio.Lock() if is_async else threading.Lock()
-    if setup := origin.setup():
-        with session[_ORIGIN].descriptor.without_points():
-            fresh.execute(setup, prepare=False)
-        session[_ORIGIN].statements = [setup]
+    origin.set_up(session[_ORIGIN], partial(fresh.execute, prepare=False))
     loop.drivers.at_end.callback(setattr, connection, "__dict__", vars(connection))
     connection.__dict__ = vars(connection) | session
 

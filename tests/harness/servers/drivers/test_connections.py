@@ -17,7 +17,8 @@ import pytest
 from quorate.harness import Host
 from quorate.harness.event_loop.real_sockets import _watching
 from quorate.harness.event_loop.scheduler import AbortKind, here
-from quorate.harness.outside import OutsideRecord
+from quorate.harness.outside import OutsideRecord, recording
+from quorate.support.omissions import OmissionKind
 from quorate.tests.harness.servers.drivers.stacks import SCHEMA, django_model
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 
@@ -72,6 +73,26 @@ def test_a_global_connection_keeps_the_setting_that_a_policy_reads(driver, datab
         assert value(connection, "SELECT n FROM wallet") == 2
 
 
+@pytest.mark.parametrize(
+    ("sql", "expected"),
+    [
+        ("SELECT tenant()", "c"),
+        ("SET a.other = 'e'; SHOW a.other", "e"),
+        ("SELECT current_setting('a.other', true)", None),
+    ],
+)
+def test_a_custom_setting_is_copied_or_named(driver, database, sql, expected):
+    def program():
+        return [value(connection, part) for part in sql.split(";")][-1]
+
+    url = database("CREATE FUNCTION tenant() RETURNS text RETURN current_setting('a.b')")
+    with closing(driver.connect(url)) as connection, recording() as record:
+        value(connection, "SET a.b = 'c'; SET a.other = 'd'")
+        assert scheduled(program) == expected
+    kinds = [doubt.kind for doubt in record.doubts()]
+    assert kinds == ([] if expected else [OmissionKind.OLDER_CONNECTION])
+
+
 def test_a_global_connection_is_new_after_a_crash(driver, url):
     async def program():
         with Host("wallet"):
@@ -84,9 +105,10 @@ def test_a_global_connection_is_new_after_a_crash(driver, url):
 
 
 def test_a_connection_with_uncommitted_changes_is_left_as_it_is(driver, url):
-    with closing(driver.connect(url)) as connection:
+    with closing(driver.connect(url)) as connection, recording() as record:
         value(connection, SPEND)
         assert scheduled(lambda: value(connection, SPEND)) == 0
+    assert OmissionKind.OLDER_CONNECTION in [doubt.kind for doubt in record.doubts()]
 
 
 def test_a_connection_that_the_program_closes_stays_closed(driver, url):
