@@ -589,6 +589,11 @@ class OmissionKind(Enum):
         "let postgres_url() start the server, and keep timeouts and sleeps out of its functions",
     )
     """A wait in PostgreSQL was not controlled, so a run may be unlike production, or not repeat."""
+    REAL_DATE = (
+        _LIMIT,
+        "other dates and hours, at which a saved trace may replay differently: {}",
+        "pass the date to the statement, and let the adapter or the test choose it",
+    )
     SERVER_VALUE = (
         _LIMIT,
         "values of a server that differ from run to run: {}",

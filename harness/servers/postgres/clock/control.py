@@ -13,7 +13,7 @@ from ..messages import HEADER, decoded, encoded
 from ..statements import Statement
 from .schema import Column, Reach, Schema, kept_schema, own_schemas
 from .stand_ins import TICKS, TIME, rewritten
-from .usage import SEEDED
+from .usage import DATE_PARAMETER, SEEDED
 
 _RUNNING = frozenset(b"QBE")  # the messages that plan or run a statement
 _TICKS = 1000  # the microseconds that a statement takes if it calls clock_timestamp()
@@ -99,6 +99,8 @@ class SessionClock:
         clock = self._clock
         reach = database.schema.reach(statement.sql)
         statement.omissions += (*reach.omissions, *database.mixed_orders(reach))
+        if DATE_PARAMETER.search(statement.bound):  # The text for people has the values in place.
+            statement.omissions += database.schema.reach(encoded(statement.text)).omissions
         self._has_own_seed |= "setseed" in reach.calls
         if reach.defines:
             self._has_defined = True

@@ -160,6 +160,8 @@ class Schema:
             yield OmissionKind.UNCONTROLLED_SERVER.of(subject + where)
         for subject in sorted(usage.varying):
             yield OmissionKind.SERVER_VALUE.of(subject + where)
+        if usage.reads_calendar:
+            yield OmissionKind.REAL_DATE.of(f"SQL reads the calendar{where}")
 
     def _left_in(self, definition: Definition) -> Iterator[Omission]:
         usage = self._usages[definition]

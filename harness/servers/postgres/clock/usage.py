@@ -20,6 +20,12 @@ _VARYING = frozenset(
     | {"uuid_generate_v1", "uuid_generate_v1mc", "uuidv7"}
 )
 _DATES = frozenset({"'now'", "'today'", "'tomorrow'", "'yesterday'"})
+DATE_PARAMETER = re.compile(rb"\0\0\0.(now|today|tomorrow|yesterday)\b", re.IGNORECASE)
+"""Finds these words, after their length, among the values of a Bind message."""
+_CALENDAR_FIELD = re.compile(
+    r"\b(current_date|current_time|localtime|date_trunc|date_bin|to_char)\b|\bdate \("
+    r"|(::|\bas) (date|time|timetz)\b|\b(extract|date_part) \( (?!'?epoch)"
+)
 _TYPES = frozenset({"timestamp", "timestamptz", "date", "time", "timetz", "zone"})
 _COMPARING = frozenset({"<", ">", "<=", ">=", "-", "@>", "<@", "between", "overlaps", "age"})
 _QUOTING_CODE = frozenset({"execute", "function", "procedure"})
@@ -47,6 +53,8 @@ class Usage:
     """Uncontrolled things that can turn a verdict."""
     varying: set[str] = field(default_factory=set)
     """Uncontrolled values that programs only use to tell things apart."""
+    reads_calendar: bool = False
+    """True if it takes the day or the hour from the clock, and not only a span of time."""
     ends_transaction: bool = False
     outdates_settings: bool = False
 
@@ -90,6 +98,7 @@ def _read_phrase(phrase: Phrase, usage: Usage) -> None:
     fills_row = is_statement and names[1:3] == ["new", "."] and phrase.text(4) in ("=", ":=")
     usage.readings |= {(call, names[3] if fills_row else "") for call in calls}
     reads_clock = bool(calls - UUID_FUNCTIONS)
+    usage.reads_calendar |= reads_clock and bool(_CALENDAR_FIELD.search(" ".join(names)))
     if reads_clock and usage.outdates_settings:
         usage.deciding.add("the time after COMMIT, ROLLBACK or RESET ALL within one request")
     is_ending = is_statement and phrase.text(1) in _ENDING

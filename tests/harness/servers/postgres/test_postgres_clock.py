@@ -285,3 +285,22 @@ def test_the_users_database_has_limits(kept, own):
 def test_a_job_with_the_real_time_is_due_at_once(kept):
     sql = "INSERT INTO jobs DEFAULT VALUES RETURNING run_at <= now()"
     assert on(kept, lambda connection: value(connection, sql))
+
+
+@pytest.mark.parametrize(
+    ("sql", "value", "kinds"),
+    [
+        ("SELECT %s::timestamptz", "now", [OmissionKind.UNCONTROLLED_SERVER]),
+        ("SELECT %s::text", "now", []),
+        ("SELECT extract(hour FROM now()) < %s", 9, [OmissionKind.REAL_DATE]),
+        ("SELECT extract(epoch FROM now()) < %s", 9, []),
+    ],
+)
+def test_the_real_date_is_named(own, sql, value, kinds):
+    def program():
+        with psycopg.connect(own) as connection:
+            connection.execute(sql, [value])
+
+    with outside.recording() as record:
+        scheduled(program)
+    assert [omission.kind for omission in record.doubts()] == kinds
