@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 _SOCKET = "socket"
 _LONGEST_PARENT = 60  # bytes, since the path of a Unix socket has about 100 at most
-_LAST_WORDS = 0.2  # seconds in which the forks of a killed process may still act
+_GRACE = 0.2  # seconds in which the forks of a killed process may still act
 _FREEING = 60.0  # seconds for which the head waits at its exit
 
 
@@ -122,7 +122,7 @@ def _serve(listener: socket.socket, watched: int) -> None:
                     client.send(values[request])
                 except Exception as error:  # noqa: BLE001 - raised again in the client
                     client.send(error)
-        time.sleep(_LAST_WORDS)
+        time.sleep(_GRACE)
 
 
 def _main(watched: int, folder: Path) -> None:

@@ -3,7 +3,7 @@
 Each table has a mark, which changes with its rows. A changed table is truncated and filled again,
 which also restores the physical order of its rows. For a superuser there is a quicker way: the
 server appends rows to a page until that is nine tenths full, so dead rows do not affect the order
-while a table has one page with room to spare. Such a table is emptied by DELETE.
+while a table has one page with free space. Such a table is emptied by DELETE.
 """
 
 from __future__ import annotations
@@ -12,6 +12,8 @@ import struct
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
+from ....support.omissions import OmissionKind
+from ...outside import note_omission
 from ..postgres.backend import Backend, ServerError
 
 SETTINGS = {
@@ -113,12 +115,18 @@ class _Table:
         header = f"encode(substr({page}, 1, 20), 'hex')"
         return f"CASE {size} WHEN 0 THEN '' WHEN {_PAGE} THEN {header} ELSE '00' END"
 
-    def has_room(self, before: str, now: str) -> bool:
+    def has_capacity(self, before: str, now: str) -> bool:
         """True if its page takes the first rows again, and twice what the last run has added."""
         if not self.shows_page:
             return False
         spare = max(_SPARE, 2 * (_used(now) - _used(before)))
         return _used(now) + self.size + spare <= _PAGE - _PRUNING
+
+    def has_filled_page(self, mark: str) -> bool:
+        """True if the server may have put rows in the places of dead ones, at times of its own."""
+        if self.shows_page:
+            return _used(mark) > _PAGE - _PRUNING
+        return int(mark.split()[0]) > _PAGE
 
 
 def _used(header: str) -> int:
@@ -240,8 +248,7 @@ class ResetPlan:
             raise NeedsCopy
         if may_have_ddl == "t" and backend.query("EXECUTE catalogs") != [[marks.catalogs]]:
             raise NeedsCopy
-        compared = zip(self._tables.values(), marks.tables, found.split(","), strict=False)
-        changed = {table: table.has_room(old, new) for table, old, new in compared if old != new}
+        changed = self._changed(marks.tables, found.split(","))
         truncated = self._with_companions([table for table in changed if not changed[table]])
         touched = [table for table in changed if table not in truncated] + truncated
         if not all(table.can_refill for table in touched):
@@ -260,6 +267,17 @@ class ResetPlan:
                 if table in renewed:
                     marks.tables[number] = renewed[table][0]
             marks.truncations += len(truncated)
+
+    def _changed(self, before: list[str], now: list[str]) -> dict[_Table, bool]:
+        """The tables whose marks differ, each with True if DELETE is enough to empty it."""
+        changed = {}
+        for table, old, new in zip(self._tables.values(), before, now, strict=False):
+            if old != new:
+                changed[table] = table.has_capacity(old, new)
+                if table.has_filled_page(new):
+                    subject = f"the order of the rows of {table.name} without ORDER BY"
+                    note_omission(OmissionKind.SERVER_VALUE.of(subject))
+        return changed
 
     def _with_companions(self, tables: list[_Table]) -> list[_Table]:
         found = [*tables]

@@ -46,7 +46,7 @@ _SETTINGS = {
     "log_checkpoints": "off",
 }
 _MEMORY = "/dev/shm"
-_ROOM = 2 << 30  # bytes; a container may have only 64 MB there
+_LEAST_FREE = 2 << 30  # bytes; a container may have only 64 MB there
 _STARTING = 60.0  # seconds
 _ATTEMPTS = 3  # Another program may take the port first.
 _IPC_RMID = 0
@@ -119,7 +119,7 @@ def _unprivileged_user() -> str:
 
 def _data_parent(user: str) -> str:
     """A folder that the user can reach. In memory, files are made several times as fast."""
-    if os.access(_MEMORY, os.W_OK) and shutil.disk_usage(_MEMORY).free > _ROOM:
+    if os.access(_MEMORY, os.W_OK) and shutil.disk_usage(_MEMORY).free > _LEAST_FREE:
         return _MEMORY
     return "/tmp" if user else tempfile.gettempdir()
 

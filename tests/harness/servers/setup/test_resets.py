@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from quorate.harness import postgres_url
+from quorate.harness import outside, postgres_url
 from quorate.harness.servers.leases import Database, leased
 from quorate.support.processes import ProcessPool
 from quorate.tests.depth import by_depth, sample
@@ -140,6 +140,13 @@ def test_the_order_of_rows_does_not_depend_on_earlier_runs(url):
             for _ in range(updates):
                 link.execute("UPDATE queue SET n = n WHERE n = %s", [chance.randint(1, 30)])
             link.execute("DELETE FROM queue")
+
+
+@pytest.mark.parametrize(("rows", "is_named"), [(3, False), (300, True)])
+def test_a_table_whose_order_may_vary_is_named(url, rows, is_named):
+    with outside.recording() as record, run_on(url) as link:
+        link.execute(f"INSERT INTO queue SELECT generate_series(1, {rows})")
+    assert any("public.queue" in str(limit) for limit in record.doubts()) == is_named
 
 
 def test_a_worker_has_its_own_database_and_may_be_killed(url):
