@@ -20,6 +20,7 @@ from ...api.judging.schedules import (
 )
 from ...checkers.code.interleaving import Interleaving
 from ...harness.event_loop.scheduler import AbortKind
+from ...harness.servers.leases import expecting_writes
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.omissions import INTERRUPTION, Omission, OmissionKind
@@ -83,7 +84,8 @@ class InterleavedTest:
     def _plainly(self, nextitem: pytest.Item | None) -> list[pytest.TestReport]:
         """Run a test without the scheduler, so that `--interleave` takes nothing from a suite."""
         reports: list[pytest.TestReport]
-        reports = self._runner.runtestprotocol(self._item, log=False, nextitem=nextitem)
+        with expecting_writes():
+            reports = self._runner.runtestprotocol(self._item, log=False, nextitem=nextitem)
         assert self._judged is not None
         self._judged = self._judged.after_plain_run(
             passed=all(report.passed for report in reports),

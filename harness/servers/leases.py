@@ -35,6 +35,9 @@ class Provider(Protocol):
     def is_written(self) -> bool:
         """True if the database of the URL is known to have changed since the set-up."""
 
+    def accept_writes(self) -> None:
+        """Let `is_written` ignore all changes so far, in this process and its later forks."""
+
     def lend(self, asked: Database, run: object) -> AbstractContextManager[Database]:
         """A database in the initial state that only this run uses."""
 
@@ -93,6 +96,15 @@ def lease_in_place() -> ExitStack:
         for provider in reset_in_place:
             held.enter_context(provider.in_place())
         return held.pop_all()
+
+
+@contextmanager
+def expecting_writes() -> Iterator[None]:
+    """Repeat a test without the scheduler. No run needs what it writes, so that is no doubt."""
+    unwritten = [provider for provider in providers if not provider.is_written()]
+    yield
+    for provider in unwritten:
+        provider.accept_writes()
 
 
 @contextmanager

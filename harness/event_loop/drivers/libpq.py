@@ -59,7 +59,8 @@ WITH stored (code) AS (
 SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name))
     FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%'
 UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name[1], current_setting(name[1]))
-    FROM custom AS found (name) WHERE name[1] LIKE '%.%' AND current_setting(name[1], true) IS NOT NULL
+    FROM custom AS found (name)
+    WHERE name[1] LIKE '%.%' AND current_setting(name[1], true) IS NOT NULL
 UNION ALL SELECT format('SET ROLE %I', current_user) WHERE current_user <> session_user
 UNION ALL SELECT format('LISTEN %I', pg_listening_channels())
 UNION ALL SELECT '' WHERE txid_current_if_assigned() IS NOT NULL

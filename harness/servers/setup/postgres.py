@@ -43,7 +43,7 @@ class PostgresProvider:
 
     function = "postgres_url"
     _plan: ResetPlan | None
-    _first_marks: Marks | None
+    _accepted_marks: Marks | None
 
     def __init__(self, server: str | None, key: str, driver: str | None) -> None:
         """Raises UsageError."""
@@ -73,7 +73,7 @@ class PostgresProvider:
                 draft = saved.with_suffix(".new")
                 draft.write_bytes(facts)
                 draft.rename(saved)
-        self._plan, self._first_marks, stored_sql = pickle.loads(saved.read_bytes())
+        self._plan, self._accepted_marks, stored_sql = pickle.loads(saved.read_bytes())
         own_schemas[self._name] = stored_sql()
         known_servers[cluster.address] = PostgresServer
 
@@ -108,11 +108,18 @@ class PostgresProvider:
 
     def is_written(self) -> bool:
         """See `Provider`."""
+        return self._present_marks() != self._accepted_marks
+
+    def accept_writes(self) -> None:
+        """See `Provider`."""
+        self._accepted_marks = self._present_marks()
+
+    def _present_marks(self) -> Marks | None:
         if self._plan is not None:
             with suppress(*FAILURES), closing(self._cluster.connect(self._name, **SETTINGS)) as own:
                 self._plan.prepare(own)
-                return self._plan.marks(own) != self._first_marks
-        return False
+                return self._plan.marks(own)
+        return self._accepted_marks
 
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:

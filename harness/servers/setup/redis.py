@@ -94,6 +94,7 @@ class ThrowawayRedis:
         self._named = _Target(self.url)
         self._servers: dict[int, _Target] = {}
         self._last_server = 0
+        self._accepted_changes = 0
         self._lent: dict[tuple[int, object], Address] = {}
         known_servers[self._named.address] = RedisServer
 
@@ -103,9 +104,19 @@ class ThrowawayRedis:
 
     def is_written(self) -> bool:
         """See `Provider`."""
+        return self._changes() > self._accepted_changes
+
+    def accept_writes(self) -> None:
+        """See `Provider`."""
+        self._accepted_changes = self._changes()
+
+    def _changes(self) -> int:
+        """The number of changes that the server has counted, or 0 if it has no keys."""
         with suppress(OSError, ReplyError), closing(self._named.connect()) as client:
-            return b"keys=" in client.call("INFO", "keyspace")
-        return False
+            if b"keys=" in client.call("INFO", "keyspace"):
+                facts = client.call("INFO", "persistence")
+                return int(facts.partition(b"rdb_changes_since_last_save:")[2].split()[0])
+        return 0
 
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:
@@ -167,6 +178,10 @@ class NamedRedis:
             is_alone = client.call("PUBSUB", "NUMSUB", self._channel)[1] == 1
             return bool(has_keys and is_alone and not self._was_lent.exists())
         return False
+
+    def accept_writes(self) -> None:
+        """See `Provider`."""
+        self._was_lent.touch()
 
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:

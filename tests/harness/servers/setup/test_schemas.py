@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from quorate.harness import outside, postgres_url, redis_url
+from quorate.harness.servers.leases import expecting_writes
 from quorate.harness.servers.setup import throwaway
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
@@ -111,6 +112,8 @@ def test_a_run_may_only_ask_for_what_is_set_up(redis_database):
 def test_a_write_outside_the_runs_is_named(database, monkeypatch):
     monkeypatch.setattr("quorate.harness.servers.leases._USED_IN_PLACE", "by no other test")
     url = database("CREATE TABLE a (outside int)")
+    with expecting_writes(), psycopg.connect(url) as link:
+        link.execute("INSERT INTO a VALUES (0)")
     for expected in ([], [OmissionKind.WRITTEN_OUTSIDE_RUNS]):
         with outside.recording() as record:
             assert scheduled(lambda: rows_of(url)) == []
