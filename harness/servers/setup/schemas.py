@@ -21,6 +21,8 @@ from typing import Any
 
 from ....support.errors import UsageError
 from ....support.files import from_here, read_text
+from ....support.keeper import family
+from ...user_errors import error_line
 from ..postgres import messages, sql
 from ..postgres.backend import Backend, ServerError, rows
 
@@ -80,10 +82,8 @@ class Migration:
 
     def apply(self, url: str, connect: Callable[[], Backend]) -> None:
         """Call it. Raises what it raises, and UsageError."""
-        if inspect.isawaitable(result := self._function(url)):
-            with ThreadPoolExecutor(1) as thread:  # This one may have a running loop.
-                thread.submit(asyncio.run, _awaited(result)).result()
         name = getattr(self._function, "__name__", "the schema")
+        self._call(url, name)
         with closing(connect()) as backend:
             ((is_writing, has_objects),) = backend.query(
                 "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() "
@@ -98,6 +98,23 @@ class Migration:
                 "and to commit"
             )
         _close_pools(backend.login.database)
+
+    def _call(self, url: str, name: str) -> None:
+        """Explain a failure that only a second call meets. All processes see the file."""
+        identity = repr(_identity(self._function, by_text=True))
+        succeeded = family().folder / hashlib.sha256(identity.encode()).hexdigest()
+        try:
+            if inspect.isawaitable(result := self._function(url)):
+                with ThreadPoolExecutor(1) as thread:  # This one may have a running loop.
+                    thread.submit(asyncio.run, _awaited(result)).result()
+        except Exception as error:
+            if not succeeded.exists():
+                raise
+            raise UsageError(
+                f"{name} runs again for each import, on a new database of the same server, "
+                f"and has failed this time: {error_line(error)}"
+            ) from error
+        succeeded.touch()
 
 
 Schema = SqlFiles | Migration

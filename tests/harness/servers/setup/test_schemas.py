@@ -120,3 +120,13 @@ def test_a_write_outside_the_runs_is_named(database, monkeypatch):
         assert [doubt.kind for doubt in record.doubts()] == expected
         with psycopg.connect(url) as link:
             link.execute("INSERT INTO a VALUES (1)")
+
+
+def test_a_function_that_cannot_run_twice_is_told_why_it_does():
+    def migrate(url):
+        with psycopg.connect(url) as link:
+            link.execute("CREATE TABLE a (); CREATE ROLE only_once")
+
+    postgres_url(schema=migrate)
+    with pytest.raises(UsageError, match=r"runs again .* already exists"):
+        postgres_url(schema=migrate, name="second")
