@@ -98,6 +98,9 @@ class SimulatedNetwork:
         """The open socket or the relayed descriptor with a number."""
         return self.open.get(fd) or self.scheduler.loop.descriptors.open.get(fd)
 
+    def check_server(self, address: Any) -> None:
+        """End the run if it may not use the database server at an address. By default it may."""
+
     def has_bound(self, address: Any) -> bool:
         """True if the program has had a port or a path for itself at any time."""
         return self.refused.get(address[1] if isinstance(address, tuple) else address) == ""

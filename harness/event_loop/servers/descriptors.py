@@ -39,6 +39,7 @@ class RelayedDescriptors:
 
     def listen(self, address: Address, port: int, tag: int) -> str:
         """The `host` by which libpq reaches a server through the relay, once. It has the tag."""
+        self.loop.network.check_server(address)
         with unscheduled():
             self._poll = self._poll or select.poll()
             is_usable = re.fullmatch(_USABLE_FOLDER, os.fsencode(tempfile.gettempdir()))

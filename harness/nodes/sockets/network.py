@@ -9,6 +9,7 @@ from typing import Any, cast
 
 from ...event_loop.scheduler import Scheduler
 from ...event_loop.sockets import SimulatedNetwork, SocketEndpoint
+from ...servers.protocols import known_servers
 from ..events import Outgoing
 from .packets import Packet
 
@@ -65,6 +66,16 @@ class HostNetwork(SimulatedNetwork):
 
     def refuse(self, family: int, kind: int, address: Any) -> None:
         """Note nothing: the servers of this machine are no part of the cluster."""
+        if not self.other_owner(kind, address):
+            self.check_server(address)
+
+    def check_server(self, address: Any) -> None:
+        """Each life of a node is a run of its own, and would get its own copy of the database."""
+        if address in known_servers:
+            self.scheduler.escape(
+                "it uses the server of `postgres_url` or `redis_url`, which free nodes cannot"
+                " share; attach the code with a step-by-step adapter, or use `quorate interleave`"
+            )
 
     def other_owner(self, kind: int, address: Any) -> str:
         """The other node that an address leads to; empty if there is none."""
