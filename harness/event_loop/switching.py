@@ -51,10 +51,11 @@ _POOLS = Future, ThreadPoolExecutor
 _QUEUES = queue.Queue, vars(queue)["_PySimpleQueue"]
 _BACKENDS = {
     "sqlalchemy": "sqlalchemy.dialects.postgresql",
-    "django": "django.db.backends.postgresql",
-    "asgiref.local": "django.db.backends.postgresql",
+    "django": "django.db.backends.postgresql.base",
+    "asgiref.local": "django.db.backends.postgresql.base",
 }
 """For the packages of an ORM, the module that shows that it uses a server."""
+_POSTGRES_DRIVERS = "psycopg", "psycopg2", "asyncpg", "pg8000"
 _STORES = {
     f"{how}_{what}"
     for how in ("STORE", "DELETE")
@@ -163,11 +164,12 @@ def _is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:
     """True within a driver or an ORM on a real server, where the round trips are the points.
 
     An ORM counts before it connects, since it takes many locks only in a process's first run.
+    Its backend alone does not tell: Alembic imports that for SQLite too.
     """
     module = frame.f_globals.get("__name__", "")
     if threads.scheduler.loop.servers.is_used and is_database_library(module):
         return not is_own(frame.f_code.co_filename)
-    return _backend_of(module) in sys.modules
+    return _backend_of(module) in sys.modules and any(map(sys.modules.get, _POSTGRES_DRIVERS))
 
 
 @cache

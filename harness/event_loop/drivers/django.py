@@ -44,7 +44,7 @@ def asgiref_changes(module: Any) -> Changes:
 
     def executor(_: Any) -> Any:
         """The one thread for synchronous code. Hosts that shared it could never race."""
-        if here.scheduler is None or "django.db.backends.postgresql" not in sys.modules:
+        if here.scheduler is None or "django.db.backends.postgresql.base" not in sys.modules:
             return shared
         loop = here.scheduler.loop
         copies = loop.drivers.of(shared, PoolCopies, running_process(loop))
