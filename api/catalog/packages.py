@@ -67,12 +67,16 @@ def importing_releases(releases: Sequence[str]) -> Iterator[list[Omission]]:
     Afterwards the modules that may hold a release are forgotten, so that no later call gets it.
     """
     folders = []
+    packages = []
     doubts = []
     for wanted in releases:
         package, folder = _release(wanted)
         folders.append(str(folder))
+        packages.append(package)
         if _is_hidden(package, folder):
             doubts.append(OmissionKind.UNUSED_RELEASE.of(wanted))
+    # A release goes before those that depend on it, since they bring another version of it.
+    folders.sort(key=lambda folder: sum(_has(folder, package) for package in packages))
     before = set(sys.modules)
     sys.path[:0] = folders
     try:
@@ -93,6 +97,12 @@ def _release(wanted: str) -> tuple[str, Path]:
         raise UsageError(f"--with takes NAME==VERSION, not {wanted!r}")
     with_extras, package, version = found.groups()
     return package, installed(with_extras, version)
+
+
+def _has(folder: str, package: str) -> bool:
+    from importlib.metadata import distributions
+
+    return any(distributions(name=package, path=[folder]))
 
 
 def _is_hidden(package: str, folder: Path) -> bool:

@@ -23,6 +23,7 @@ import sys
 import tempfile
 import threading
 import time
+import uuid
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -56,6 +57,7 @@ _gmtime = time.gmtime
 _localtime = time.localtime
 _gettime = time.clock_gettime
 _getaddrinfo = socket.getaddrinfo
+_UUID_EPOCH = -12_219_292_800  # 15 October 1582
 _seed = random.Random.seed
 _as_completed = asyncio.as_completed
 _lock = threading.Lock
@@ -158,6 +160,7 @@ def _install() -> None:
         **_clocks(),
         **file_functions(),
         **sqlite_functions(),
+        uuid.uuid1: _dated_uuid,
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
         os.kill: partial(_kill, os.kill),
@@ -468,6 +471,18 @@ def _replace_now() -> None:
 
 def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version: int = 2) -> None:
     _seed(chance, scheduler.entropy.getrandbits(64) if a is None else a, version)
+
+
+def _dated_uuid(
+    scheduler: Scheduler, node: int | None = None, clock_seq: int | None = None
+) -> uuid.UUID:
+    """`uuid1` reads the real clock in native code, and remembers the dates of earlier runs."""
+    elapsed = scheduler.time(by_program=False) - scheduler.began
+    ticks = (scheduler.wall - _UUID_EPOCH) * 10**7 + round(elapsed * 1e7)
+    date = ticks & 0xFFFFFFFF, ticks >> 32 & 0xFFFF, ticks >> 48
+    sequence = divmod((clock_seq or 0) & 0x3FFF, 256)
+    node = scheduler.seed % 2**48 if node is None else node
+    return uuid.UUID(fields=(*date, *sequence, node), version=1)
 
 
 def _in_order(_: Scheduler, fs: Any, **options: Any) -> Any:

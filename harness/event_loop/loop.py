@@ -585,6 +585,14 @@ def _was_raised_again(task: Any, error: BaseException) -> bool:
     return first is not None and first.tb_frame.f_code is not getattr(task.get_coro(), "cr_code", 0)
 
 
+def _is_time_out(error: BaseException) -> bool:
+    """Libraries have classes of their own, as `PoolTimeout`, which only their names tell apart."""
+    kind = type(error)
+    file = getattr(sys.modules.get(kind.__module__), "__file__", None)
+    is_named_so = kind.__name__.endswith(("Timeout", "TimeoutError"))
+    return isinstance(error, TimeoutError) or bool(is_named_so and file and not is_own(file))
+
+
 def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     lines = list(traceback.walk_tb(error.__traceback__))
     kind = type(error).__name__
@@ -605,7 +613,7 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     text += f" ({innermost_line(lines)})" if lines else ""
     text += "" if handled else ", and nobody retrieved it"
     details = (*(line[:200] for line in more[:12]), *library)
-    after_time_out = any(isinstance(cause, TimeoutError) for cause in causes)
+    after_time_out = any(map(_is_time_out, causes))
     timed_out = after_time_out and not isinstance(error, AssertionError)
     signature = f"{kind} {innermost_line(lines)}"
     return AbortReason(

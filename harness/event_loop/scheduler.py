@@ -208,6 +208,7 @@ class Scheduler:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
         self.wall = chooser.schedule.wall or math.ceil(time.time())
+        self.seed = chooser.schedule.seed
         self.ending: AbortReason | None = None
         self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""
@@ -236,7 +237,7 @@ class Scheduler:
     @cached_property
     def entropy(self) -> Random:
         """The source of `os.urandom`, and of the seeds that the program does not give."""
-        return Random(f"{self.chooser.schedule.seed} {self.chooser.schedule.wall}")
+        return Random(f"{self.seed} {self.chooser.schedule.wall}")
 
     @property
     def is_busy(self) -> bool:

@@ -23,6 +23,8 @@ class RunClock(Protocol):
     now: float
     began: float
     wall: int
+    seed: int
+    """That of the schedule, for a choice that must not use up `entropy`."""
     is_timed: bool
     """True once the run depends on the time."""
 
@@ -44,6 +46,8 @@ class Request:
 
     Such requests come and go with a driver's caches, and so they must not shift a schedule.
     """
+    is_urgent: bool = False
+    """True if it only reads the state for a comparison, and so must not be slowed."""
     outcome: str = ""
     """The answer in a few words."""
     has_failed: bool = False

@@ -599,6 +599,33 @@ class OmissionKind(Enum):
         "values of a server that differ from run to run: {}",
         "keep them out of the state that is compared",
     )
+    SERVER_ORDER = (
+        _LIMIT,
+        "not every order of an unordered reply was tried: {}",
+        "sort the reply if its order matters",
+    )
+    PROMPT_MESSAGES = (
+        _LIMIT,
+        "messages reached a blocking subscriber without delay: {}",
+        "only those to an async client are delayed",
+    )
+    EARLIER_RUN = (
+        _LIMIT,
+        "a run relied on what an earlier run had set up in the server: {}",
+        "set it up in each run, or before the runs",
+    )
+    LIBRARY_STATE = (
+        _DOUBT,
+        "the variables of a library of Redis functions were reset for each call: {}",
+        "keep state in keys, and declare constant tables within the functions",
+    )
+    """A library of Redis functions may keep state in variables, which do not last in a run."""
+    SLOWED_POLLING = (
+        _DOUBT,
+        "a loop polls without sleeping, so its answers were slowed to let keys expire: {}",
+        "sleep between the attempts",
+    )
+    """Round trips were given up to 50 ms each, which may also have fired a timeout."""
     BLOCKED_CALL = _DOUBT, "runs were given up in a call that did not return: {}", _FAKE
     """Some runs were given up in a call that did not return."""
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
@@ -772,6 +799,8 @@ TURNING_FAILURES = frozenset(
         OmissionKind.DATED_ROWS,
         OmissionKind.UNCONTROLLED_SERVER,
         OmissionKind.SERVER_TIMING,
+        OmissionKind.LIBRARY_STATE,
+        OmissionKind.SLOWED_POLLING,
     }
 )
 """The doubts that remain beside a failure, since they may be its cause."""

@@ -17,7 +17,7 @@ from enum import Enum
 from functools import partial
 from typing import Any, Protocol
 
-from ....support.omissions import Omission
+from ....support.omissions import Omission, OmissionKind
 from ...outside import note_omission, note_relay
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
@@ -307,6 +307,7 @@ class ServerConnection:
         self._unanswered += len(requests)
         for request in requests:
             request.is_point &= self.has_points
+            request.is_urgent = self.is_observers
             trip = RoundTrip(request, self._actor, is_observers=self.is_observers)
             trip.file, trip.line = responsible_line(running_actor())
             for observe in () if self.is_observers else self._connections.on_request:
@@ -376,18 +377,36 @@ class ServerConnection:
         if not (is_event or self._in_flight[what]):
             action()
             return
+        group = threads.current_group() if what == "request" else None
+        if trip is not None and is_event and (what == "request" or trip.request.commits):
+            group = self._gate(trip) or group
+        if trip is None:
+            self._issue(what, self._actor, what, action, group)
+        else:
+            self._issue(what, trip.actor, f"{what} ({trip.place})", action, group)
+
+    def _push(self, message: bytes) -> None:
+        """Let something arrive that answers no request, as a message to a subscriber."""
+        deliver = partial(self._client.deliver, message)
+        if self._blocks or self.is_observers:
+            if not (self.is_observers or self.session.has_ended):
+                note_omission(OmissionKind.PROMPT_MESSAGES.of(self.server.name))
+            self._transfer("answer", None, deliver)
+        else:
+            self._issue("answer", self._actor, "message", deliver, None)
+
+    def _issue(
+        self, what: str, actor: str, title: str, action: Callable[[], None], group: TaskGroup | None
+    ) -> None:
+        """Begin an event, behind the others in its direction."""
 
         def arrive() -> None:
             self._in_flight[what] -= 1
             action()
 
         self._in_flight[what] += 1
-        actor = self._actor if trip is None else trip.actor
         key = self._scheduler.numbered(f"{actor} {what} ")
-        text = f"{actor}'s {self.server.name} {what} {f'({trip.place}) ' if trip else ''}arrives"
-        group = threads.current_group() if what == "request" else None
-        if trip is not None and is_event and (what == "request" or trip.request.commits):
-            group = self._gate(trip) or group
+        text = f"{actor}'s {self.server.name} {title} arrives"
         self._scheduler.issue(PendingEvent(key, actor, text, arrive, (self, what), group))
 
     def _arrive(self, trip: RoundTrip) -> None:
@@ -412,7 +431,9 @@ class ServerConnection:
                 is_broken = True
         trip = self._running
         has_changed = trip is not None and not is_broken and self._follow(trip)
-        if output and self.is_open:
+        if output and trip is None:
+            self._push(output)
+        elif output and self.is_open:
             self._transfer("answer", trip, partial(self._client.deliver, output))
         if is_broken or session.has_ended:
             self.break_off()

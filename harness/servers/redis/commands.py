@@ -27,6 +27,8 @@ class Command(Request):
     words: list[bytes] = field(default_factory=list)
     script: bytes | None = None
     """The Lua that it runs."""
+    is_self_loading: bool = False
+    """True if the driver would load the script after a NOSCRIPT, and try again."""
     queued: list[Command] = field(default_factory=list)
     """For EXEC, the commands since MULTI."""
 

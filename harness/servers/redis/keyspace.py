@@ -11,13 +11,14 @@ from dataclasses import dataclass
 
 from ....support.omissions import OmissionKind
 from ...outside import note_omission
-from ..contract import Address, Request, RunClock, Unschedulable
+from ..contract import Address, RunClock, Unschedulable
 from ..leases import Database, leased, partly_provided, provider_of
 from . import resp, scripts
+from .commands import Command
+from .events import EVENTS, borrowed_setting, events_of
 from .expiry import Deadlines
 from .resp import RedisClient, ReplyError, Word
 
-_EVENTS = "notify-keyspace-events"
 _OLDEST = 7  # It has brought PEXPIRETIME.
 
 
@@ -34,6 +35,8 @@ class CommandInfo:
 
 
 _descriptions: dict[tuple[Address, str], CommandInfo] = {}
+_asked_events: dict[Address, bytes] = {}
+"""The events that a run has last asked for. They outlast it, since a program may ask once."""
 
 
 def refusal(what: str) -> Unschedulable:
@@ -82,6 +85,7 @@ class Keyspace:
         self._groups: set[tuple[int, bytes, bytes]] = set()
         self._digests: dict[bytes, bytes] = {}
         self._is_flushed = False
+        self._original_events: bytes | None = None
         self._started = 0
         self._held = ExitStack()
 
@@ -160,6 +164,7 @@ class Keyspace:
             "micros": self._microseconds % 1000,
             "started": self._started,
             "seed": self.clock.entropy.getrandbits(31) if draws else 0,
+            "order": str(self.clock.seed),
             "prefix": self.prefix,
             "databases": [*self.numbers.values(), self.numbers[number]],
         }
@@ -176,7 +181,7 @@ class Keyspace:
         """Call a handler as `evaluate` does."""
         return self.evaluate(number, scripts.translations()[handler], handler, *arguments)
 
-    def unwrap(self, frame: bytes, number: int, request: Request) -> bytes | None:
+    def unwrap(self, frame: bytes, number: int, request: Command) -> bytes | None:
         """Act on the notes of a translated script, and return its own reply if it has one."""
         if not (parts := resp.elements(frame)):
             return frame
@@ -190,6 +195,8 @@ class Keyspace:
                     request.commits = True
                 case [b"contended"]:
                     request.is_contended = True
+                case [b"ordered"] if not request.is_urgent:
+                    request.omissions += (OmissionKind.SERVER_ORDER.of(request.name),)
                 case [b"flushed"]:
                     self._is_flushed = True
                 case [b"uncontrolled", what]:
@@ -224,7 +231,7 @@ class Keyspace:
             return
         for discard in self.listeners:
             discard()
-        events = self.events()
+        events = events_of(self.monitor)
         for _, number, key in due if b"x" in events or b"A" in events else ():
             real = self.numbers[number]
             if b"K" in events:
@@ -232,16 +239,30 @@ class Keyspace:
             if b"E" in events:
                 self.monitor.call("PUBLISH", b"__keyevent@%d__:expired" % real, key)
 
-    def events(self) -> bytes:
-        """The kinds of keyspace event that the server sends."""
-        return bytes(self.monitor.call("CONFIG", "GET", _EVENTS)[1])
+    def borrow_events(self) -> bytes:
+        """Let the run change the keyspace events. Return those that must stay on, for others."""
+        if self._original_events is None:
+            setting = borrowed_setting(self.monitor, self.address, self.credentials)
+            self._original_events = self._held.enter_context(setting)
+        return self._original_events
+
+    def note_events(self, events: bytes, reply: bytes) -> bytes:
+        """Keep the events that the program has asked for, and pass on the server's reply."""
+        if reply == resp.OK:
+            _asked_events[self.named_address] = events
+        return reply
 
     def inherit_events(self) -> None:
         """Turn on the events for which the program has asked before the run."""
+        if self._original_events is not None:
+            return
+        if events := _asked_events.get(self.named_address, b""):
+            note_omission(OmissionKind.EARLIER_RUN.of(EVENTS.decode()))
         if self.address != self.named_address:
             with self.dial(self.named_address) as client:
-                _, events = client.call("CONFIG", "GET", _EVENTS)
-            self.monitor.call("CONFIG", "SET", _EVENTS, events + self.events())
+                events += events_of(client)
+        if events:
+            self.monitor.call("CONFIG", "SET", EVENTS, events + self.borrow_events())
 
     def end(self) -> None:
         """Leave real times in the databases that the program keeps, and give all back."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 
+from ....support.omissions import OmissionKind
 from ..contract import Address, Unschedulable
 from . import resp, scripts
 from .commands import Command
@@ -15,6 +16,8 @@ _libraries = defaultdict[Address, dict[bytes, tuple[bytes, list[bytes]]]](dict)
 """The code and functions of each library. They outlast a run, since a program may load once."""
 _last_read: dict[tuple[Address, bytes], bytes] = {}
 """The code of each library that was loaded outside the runs."""
+_lasting: dict[tuple[Address, bytes], bool] = {}
+"""Whether a script outlasts its run, likewise. It need not if the program reloads on NOSCRIPT."""
 
 
 class StoredPrograms:
@@ -23,28 +26,35 @@ class StoredPrograms:
     def __init__(self, keyspace: Keyspace) -> None:
         self._keyspace = keyspace
         self._known = _libraries[keyspace.named_address]
-        self._since_flush: set[bytes] | None = None
+        self._is_flushed = False
+        self._is_cached: dict[bytes, bool] = {}
+        self._missed: set[bytes] = set()
         self._has_read = False
         self._loaded: set[bytes] = set()
         self._deleted: set[bytes] = set()
 
-    def script(self, command: Command) -> bytes:
-        """The Lua for a command of the families EVAL and FCALL."""
+    def script(self, command: Command, request: Command) -> bytes:
+        """The Lua for a command of the families EVAL and FCALL, which may be part of a request."""
         given = command.words[1]
         if command.name.startswith("FCALL"):
-            return scripts.of_library(self._library_with(given))
+            return scripts.of_library(self._library_with(given, request))
         if not command.name.startswith("EVALSHA"):
             self._load_script(given)
             return given
-        if (text := self._text(given.lower())) is not None:
-            return text
-        with self._keyspace.dial(self._keyspace.named_address) as client:
-            if self._since_flush is None and client.call("SCRIPT", "EXISTS", given) == [1]:
-                raise Unschedulable(
-                    "it calls a script of Redis whose text it has not kept; "
-                    "keep the text in a variable, or use register_script"
-                )
-        raise ReplyError("NOSCRIPT No matching script. Please use EVAL.")
+        digest = given.lower()
+        if command.is_self_loading and not self._is_flushed:
+            self._is_cached[digest] = True
+        if not self._has_script(digest):
+            if self._is_flushed or not _lasting.get((self._keyspace.named_address, digest)):
+                self._missed.add(digest)
+                raise ReplyError("NOSCRIPT No matching script. Please use EVAL.")
+            request.omissions += (OmissionKind.EARLIER_RUN.of("a script"),)
+        if (text := scripts.text_of(digest)) is None:
+            raise Unschedulable(
+                "it calls a script of Redis whose text it has not kept; "
+                "keep the text in a variable, or use register_script"
+            )
+        return text
 
     def answer(self, command: Command) -> bytes:
         """Carry out a command of the families SCRIPT and FUNCTION."""
@@ -53,10 +63,11 @@ class StoredPrograms:
             case "SCRIPT LOAD":
                 return resp.bulk(self._load_script(arguments[0]))
             case "SCRIPT EXISTS":
-                flags = [b":%d\r\n" % (self._text(name.lower()) is not None) for name in arguments]
+                flags = [b":%d\r\n" % self._has_script(name.lower()) for name in arguments]
                 return b"*%d\r\n%b" % (len(flags), b"".join(flags))
             case "SCRIPT FLUSH":
-                self._since_flush = set()
+                self._is_flushed = True
+                self._is_cached.clear()
             case "FUNCTION LOAD":
                 return resp.bulk(self._load_library(command))
             case "FUNCTION DELETE" | "FUNCTION FLUSH":
@@ -70,15 +81,18 @@ class StoredPrograms:
                 raise refusal(command.name)
         return resp.OK
 
-    def _text(self, digest: bytes) -> bytes | None:
-        is_flushed = self._since_flush is not None and digest not in self._since_flush
-        return None if is_flushed else scripts.text_of(digest)
+    def _has_script(self, digest: bytes) -> bool:
+        """True if a script was loaded in this run, or outside the runs."""
+        if not (self._is_flushed or digest in self._is_cached):
+            with self._keyspace.dial(self._keyspace.named_address) as client:
+                self._is_cached[digest] = client.call("SCRIPT", "EXISTS", digest) == [1]
+        return self._is_cached.get(digest, False)
 
     def _load_script(self, text: bytes) -> bytes:
         self._keyspace.load(scripts.wrapped(text))
         digest = scripts.remember(text)
-        if self._since_flush is not None:
-            self._since_flush.add(digest)
+        self._is_cached[digest] = True
+        _lasting.setdefault((self._keyspace.named_address, digest), digest not in self._missed)
         return digest
 
     def _load_library(self, command: Command) -> bytes:
@@ -112,9 +126,15 @@ class StoredPrograms:
                     _last_read[address, name] = code
         self._has_read = True
 
-    def _library_with(self, function: bytes) -> bytes:
+    def _library_with(self, function: bytes, request: Command) -> bytes:
         self._read_libraries()
         for name, (code, functions) in self._known.items():
             if function in functions and name not in self._deleted:
+                title = f"the library {name.decode()}"
+                is_outside = _last_read.get((self._keyspace.named_address, name)) == code
+                if not (is_outside or name in self._loaded):
+                    request.omissions += (OmissionKind.EARLIER_RUN.of(title),)
+                if scripts.may_keep_state(code):
+                    request.omissions += (OmissionKind.LIBRARY_STATE.of(name.decode()),)
                 return code
         raise ReplyError("ERR Function not found")

@@ -30,6 +30,8 @@ if #ARGV > 0 then return functions[table.remove(ARGV)](KEYS, ARGV) end
 local names = {}
 for name in pairs(functions) do table.insert(names, name) end
 return names"""
+_QUOTED = re.compile(rb"""(?s)(?:--)?\[(=*)\[.*?]\1]|--[^\n]*|(['"])(?:\\.|[^\\])*?\2""")
+_CONSTANT = re.compile(rb"\s+(\w+)\s*=\s*(?:-?\d|(?:true|false|function)\b)")
 _NEARBY = 3  # references from a local variable
 _texts: dict[bytes, bytes | None] = {}
 
@@ -76,18 +78,53 @@ def of_library(code: bytes) -> bytes:
     return _LIBRARY % code
 
 
+@lru_cache(maxsize=256)
+def may_keep_state(library: bytes) -> bool:
+    """True if a library makes closures, or has an outer variable that is no plain constant."""
+    code = _QUOTED.sub(lambda found: b" " if found[0].startswith(b"--") else b" 0 ", library)
+    blocks: list[bytes] = []
+    for word in re.finditer(rb"\b(?:function|do|if|end|local(?!\s+function\b))\b", code):
+        if word[0] == b"end":
+            del blocks[-1:]
+        elif word[0] == b"function" and b"function" in blocks:
+            if not code[: word.start()].rstrip().endswith((b",", b"(")):  # as for table.sort
+                return True
+            blocks.append(word[0])
+        elif word[0] != b"local":
+            blocks.append(word[0])
+        elif b"function" not in blocks and not _is_constant(code, word.end()):
+            return True
+    return False
+
+
+def _is_constant(code: bytes, start: int) -> bool:
+    if (declared := _CONSTANT.match(code, start)) is None:
+        return False
+    return len(re.findall(rb"\b%b(?:\s*,\s*[\w.]+)*\s*=(?!=)" % declared[1], code)) == 1
+
+
 def remember(script: bytes) -> bytes:
-    """Keep a script for later runs, as the server would, and return its digest."""
+    """Keep a script for `text_of`, and return its digest."""
     name = digest(script)
     _texts[name] = script
     return name
 
 
+def is_registered(name: bytes) -> bool:
+    """True if a script is being called through the result of redis-py's `register_script`."""
+    frame: Any = sys._getframe(1)
+    while frame is not None:
+        is_driver = frame.f_globals.get("__package__") in ("redis", "redis.commands")
+        if is_driver and frame.f_code.co_qualname.endswith("Script.__call__"):
+            return bool(frame.f_locals["self"].sha.encode() == name)
+        frame = frame.f_back
+    return False
+
+
 def text_of(name: bytes) -> bytes | None:
     """The script with a digest, if the program has it anywhere.
 
-    It may have been loaded before the run, and the server does not give it back. Finding it also
-    spares the first run a NOSCRIPT, so that the driver does the same in all runs.
+    It may have been loaded before the run, and the server does not give it back.
     """
     if name not in _texts:
         variables: list[object] = []

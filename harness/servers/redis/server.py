@@ -13,6 +13,7 @@ from . import resp, scripts
 from .channels import Subscriptions
 from .commands import Command, take_commands
 from .keyspace import Keyspace, check_server
+from .polling import PollingDelay
 from .programs import StoredPrograms
 from .resp import RedisClient, ReplyError
 from .translating import Translation, Translator, without_timeout
@@ -37,10 +38,11 @@ class RedisServer:
     def __init__(self, address: Address, clock: RunClock) -> None:
         self._keyspace = Keyspace(address, clock)
         self._programs = StoredPrograms(self._keyspace)
+        self._polling = PollingDelay(self._keyspace)
 
     def session(self) -> RedisSession:
         """See `Server`."""
-        return RedisSession(self._keyspace, self._programs)
+        return RedisSession(self._keyspace, self._programs, self._polling)
 
     def end(self) -> None:
         """See `Server`."""
@@ -61,7 +63,9 @@ class RedisSession:
     blockers: Sequence[RedisSession] = ()
     _client: RedisClient
 
-    def __init__(self, keyspace: Keyspace, programs: StoredPrograms) -> None:
+    def __init__(self, keyspace: Keyspace, programs: StoredPrograms, polling: PollingDelay) -> None:
+        self._polling = polling
+        self._is_slowed = False
         self._keyspace = keyspace
         self._translator = Translator(keyspace, programs)
         self._subscriptions = Subscriptions(keyspace)
@@ -84,7 +88,7 @@ class RedisSession:
     @property
     def is_waiting(self) -> bool:
         """See `ServerSession`."""
-        return self._blocked is not None
+        return self._blocked is not None or self._is_slowed
 
     @property
     def is_in_transaction(self) -> bool:
@@ -94,7 +98,7 @@ class RedisSession:
     @property
     def deadline(self) -> float:
         """See `ServerSession`. An expiry is a timer only if somebody listens for it."""
-        if not self._subscriptions.has_events:
+        if self._is_slowed or not self._subscriptions.has_events:
             return self._timeout
         clock = self._keyspace.clock
         expiry = clock.began + (self._keyspace.next_expiry - clock.wall * 1000) / 1000
@@ -112,7 +116,7 @@ class RedisSession:
             if name.startswith("EVAL") and command.words[1:]:
                 given = command.words[1]
                 command.script = scripts.text_of(given.lower()) if "SHA" in name else given
-                command.is_point &= command.script is not None
+                command.is_self_loading = scripts.is_registered(given)
         return commands
 
     def begin(self, request: Request) -> None:
@@ -124,6 +128,9 @@ class RedisSession:
             reply = self._run(request) if self._id else self._greet(request)
         if reply is not None:
             self._answer(request, reply)
+            if delay := self._polling.of(request):
+                self._is_slowed = True
+                self._timeout = self._keyspace.clock.now + delay
 
     def _dial(self) -> None:
         self._client = RedisClient(self._keyspace.address)
@@ -284,6 +291,11 @@ class RedisSession:
 
     def advance(self) -> bytes:
         """See `ServerSession`."""
+        if self._is_slowed:
+            if self._keyspace.clock.now < self._timeout:
+                return b""
+            self._is_slowed = False
+            self._timeout = math.inf
         if self._blocked or self._subscriptions:
             with _own_commands():
                 self._catch_up()

@@ -103,7 +103,7 @@ class Translator:
                 return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
             if name.startswith("FCALL"):
                 rest.append(called)
-            script = self._programs.script(command)
+            script = self._programs.script(command, request)
             rest.append(self._context(script))
             return self._in_lua(scripts.wrapped(script), [keys, *rest], command, request)
         except ReplyError as error:
@@ -117,7 +117,8 @@ class Translator:
             case "SELECT" | "MOVE" | "COPY", _:
                 return self._with_database(command)
             case "CONFIG SET", [_, b"notify-keyspace-events", events]:
-                return Translation(_replaced(command, -1, events + self._keyspace.events()))
+                frame = _replaced(command, -1, events + self._keyspace.borrow_events())
+                return Translation(frame, partial(self._keyspace.note_events, events))
             case "XREADGROUP", _:  # It may block, which it cannot in Lua.
                 adopt = partial(self._adopt_deliveries, self.number, command, request)
                 return Translation(command.payload, adopt)

@@ -25,13 +25,16 @@ local function option(words, name, first, step)
   end
 end
 
-local function position(name) return tonumber(redis.sha1hex(name):sub(1, 12), 16) + 1 end
+local function position(name)
+  return tonumber(redis.sha1hex(run.order .. name):sub(1, 12), 16) + 1
+end
 
 -- Sorts a flat list of rows by their first cells, and keeps those between two positions.
 local function ordered(cells, width, from, to)
   if failed(cells) then return cells end
   local rows, result = {}, {}
   for at = 1, #cells, width do rows[#rows + 1] = {position(cells[at]), at} end
+  if #rows > 1 then note('ordered') end
   table.sort(rows, function(left, right) return left[1] < right[1] end)
   for _, row in ipairs(rows) do
     if row[1] >= (from or 0) and row[1] < (to or math.huge) then

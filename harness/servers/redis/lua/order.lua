@@ -1,4 +1,4 @@
--- Order and chance. Each start of a server gives its hash tables another order. Ours is by SHA-1.
+-- Order and chance. Each start of a server gives its hash tables another order. So does each seed.
 
 local function is_hashed(key) return try('object', 'encoding', key) == 'hashtable' end
 

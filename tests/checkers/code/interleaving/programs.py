@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import datetime
+import multiprocessing
 import os
 import random
 import signal
@@ -68,12 +69,20 @@ class Client:
     pass
 
 
+async def has_a_time_out_of_a_library():
+    try:
+        return await has_a_time_out()
+    except TimeoutError:
+        pass
+    raise multiprocessing.TimeoutError  # It is no subclass of the built-in one.
+
+
 async def by_chance():
     """Fails for one seed in a few, with all that a run could draw from elsewhere."""
     clients = [Client() for _ in range(9)]
     order = [clients.index(one) for one in set(clients)]
     done = [await one for one in asyncio.as_completed([asyncio.sleep(0, n) for n in range(9)])]
-    drawn = random.random(), random.Random().random(), uuid.uuid4(), time.time()
+    drawn = random.random(), random.Random().random(), uuid.uuid4(), uuid.uuid1(), time.time()
     assert drawn[0] < 0.8, (drawn, order, done)
 
 

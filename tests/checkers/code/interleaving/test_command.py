@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import packages
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth
 
@@ -99,6 +100,14 @@ def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
         assert ran.returncode == status, ran.stdout + ran.stderr
+
+
+def test_a_named_release_wins_over_the_dependency_of_another(tmp_path, monkeypatch):
+    for entry in ("jobs/jobs-1", "jobs/db_pool-2", "db-pool/db_pool-1"):
+        (tmp_path / f"{entry}.dist-info").mkdir(parents=True)
+    monkeypatch.setattr(packages, "installed", lambda name, _: tmp_path / name)
+    with packages.importing_releases(["jobs==1", "db-pool==1"]):
+        assert sys.path[0] == str(tmp_path / "db-pool")
 
 
 def test_replay_takes_the_hash_seed_of_a_trace(tmp_path):

@@ -119,6 +119,11 @@ def test_a_class_that_is_newer_than_the_interception_is_hashed_by_number():
 
 
 @pytest.mark.usefixtures("first_failure_is_enough")
+def test_a_library_may_have_its_own_class_of_time_out():
+    found = searched("has_a_time_out_of_a_library", schedules=60)
+    assert "ended at a time-out of the program" in found.notes[0]
+
+
 def test_a_time_out_after_long_delays_fails_only_on_request():
     found = searched("has_a_time_out", schedules=60)
     assert found

@@ -1,14 +1,22 @@
 """redis-py in scheduled runs."""
 
 import asyncio
+import hashlib
 import inspect
+import subprocess
+import sys
 import threading
 import time
 from contextlib import suppress
 
 import pytest
 
-from quorate.harness.event_loop.scheduler import here
+from quorate.harness.event_loop.schedule import LATE, Schedule, ScheduleDecision
+from quorate.harness.event_loop.scheduler import DelayChooser, here
+from quorate.harness.outside import recording
+from quorate.harness.servers.redis.scripts import may_keep_state
+from quorate.support.omissions import OmissionKind
+from quorate.tests.depth import by_depth
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 
 redis = pytest.importorskip("redis")
@@ -41,6 +49,10 @@ def run(request, redis_database):
 
 def requests():
     return [entry.trip.request for entry in here.scheduler.loop.servers.log if entry.trip]
+
+
+def omitted():
+    return {omission.kind for request in requests() for omission in request.omissions}
 
 
 def heard(subscriber, timeout=1):
@@ -199,7 +211,7 @@ def test_order_is_the_same_on_another_server(run, redis_server):
         found.append(client.hvals("hash"))
         client.mset(dict.fromkeys(names, 1))
         assert sum(client.delete(key) for key in client.scan_iter("name*")) == 30
-        assert not any(request.omissions for request in requests())
+        assert omitted() == {OmissionKind.SERVER_ORDER}
         client.eval("redis.call('hrandfield', 'hash')", 0)
         assert "HRANDFIELD" in str(requests()[-1].omissions)
         client.flushall()
@@ -252,3 +264,129 @@ def test_a_wrong_password_is_the_programs_error(run, password):
         with pytest.raises(redis.AuthenticationError):
             client.get("a")
         assert not any("hunter2" in request.text + request.outcome for request in requests())
+
+
+@pytest.mark.parametrize("reloads", [False, True])
+def test_a_script_has_to_be_loaded(run, request, reloads):
+    text = f"return 1 -- {request.node.name}"
+    digest = hashlib.sha1(text.encode()).hexdigest()
+
+    def forgetful(client):
+        with pytest.raises(redis.exceptions.NoScriptError):
+            client.evalsha(digest, 0)
+        if reloads:
+            assert client.evalsha(client.script_load(text), 0) == 1
+
+    assert run(lambda client: (client.register_script(text)(), len(requests()))) == (1, 1)
+    run(forgetful)
+    run(forgetful)
+    if not reloads:
+        run(lambda client: client.script_load(text))
+        inherited = run(lambda client: client.evalsha(digest, 0) and omitted())
+        assert inherited == {OmissionKind.EARLIER_RUN}
+
+
+def test_the_seed_decides_the_order(redis_database):
+    def program():
+        with redis.Redis.from_url(redis_database) as client:
+            client.mset(dict.fromkeys("abcdefgh", 1))
+            return client.keys()
+
+    orders = [scheduled(program, DelayChooser(Schedule(seed=seed))) for seed in (1, 1, 2)]
+    assert orders[0] == orders[1] != orders[2]
+
+
+class LateMessages(DelayChooser):
+    def event(self, event):
+        return ScheduleDecision(event.key, LATE, 2) if "message" in event.text else None
+
+
+def test_a_message_is_delayed_or_named(redis_database):
+    async def awaiting():
+        async with redis.asyncio.from_url(redis_database) as client, client.pubsub() as subscriber:
+            await subscriber.subscribe("news")
+            await subscriber.get_message(timeout=1)
+            await client.publish("news", 1)
+            return [bool(await subscriber.get_message(timeout=1.5)) for _ in range(2)]
+
+    def blocking():
+        with redis.from_url(redis_database) as client, client.pubsub() as subscriber:
+            subscriber.subscribe("news")
+            client.publish("news", 1)
+
+    with recording() as record:
+        assert scheduled(awaiting) == [True, False]
+        assert scheduled(awaiting, LateMessages(Schedule())) == [False, True]
+        assert not record.doubts()
+        scheduled(blocking)
+        assert [note.kind for note in record.doubts()] == [OmissionKind.PROMPT_MESSAGES]
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("local n = 0 local function f() n = n + 1 end", True),
+        ("local function f() if a then end end do local seen = {} end", True),
+        ("local function counter(n) return function() n = n + 1 end end", True),
+        ("local N = 'end' local function f() local t = {} return N == 1 end -- local x", False),
+        ("local f = function(t) table.sort(t, function() end) local u end", False),
+    ],
+)
+def test_state_in_a_library_is_recognized(code, expected):
+    assert may_keep_state(code.encode()) == expected
+
+
+def test_state_in_a_library_is_named(run):
+    @run
+    def _(client):
+        counting = "local n = 0 redis.register_function('count', function() n = n + 1 end)"
+        client.function_load(f"#!lua name=counter\n{counting}")
+        client.fcall("count", 0)
+        assert omitted() == {OmissionKind.LIBRARY_STATE}
+
+
+def test_polling_without_sleep_sees_an_expiry(redis_database):
+    def program():
+        with redis.from_url(redis_database) as client:
+            client.set("lease", 1, ex=1)
+            assert any(client.set("lease", token, nx=True) for token in range(500))
+            assert omitted() == {OmissionKind.SLOWED_POLLING}
+
+    scheduled(program)
+
+
+KILLED_RUN = """
+import os, redis
+from quorate.support.keeper import family
+from quorate.tests.harness.servers.fixtures import intercepting, scheduled
+url = input()
+family()
+if os.fork():
+    assert os.wait()[1] == 0
+else:
+    def program():
+        redis.from_url(url).config_set("notify-keyspace-events", "Ex")
+        os._exit(0)
+    with intercepting():
+        scheduled(program)
+"""
+
+
+@pytest.mark.parametrize("is_killed", by_depth([False], [False, True]))
+def test_the_setting_for_events_is_restored(redis_server, is_killed):
+    name = "notify-keyspace-events"
+
+    def program():
+        with redis.from_url(redis_server) as client:
+            client.config_set(name, "Ex")
+            assert set(client.config_get(name)[name]) == set("ExKl")
+
+    with redis.from_url(redis_server) as plain:
+        plain.config_set(name, "lK")
+        if is_killed:
+            command = [sys.executable, "-P", "-c", KILLED_RUN]
+            subprocess.run(command, input=redis_server, text=True, check=True, timeout=200)
+        else:
+            scheduled(program)
+        assert plain.config_get(name) == {name: "lK"}
+        plain.config_set(name, "")
