@@ -63,6 +63,7 @@ def _copied(
     *,
     taking_back: str,
     has_lent: Callable[[Any, Any], bool],
+    is_fake: Callable[[Any], bool] = lambda _: False,
 ) -> Changes:
     """Have a class pass on calls to the current copy. A connection returns to its own pool."""
 
@@ -71,7 +72,7 @@ def _copied(
         real(pool, *args, **options)
 
     def forward(loop: Any, real: Any, pool: Any, /, *args: Any, **options: Any) -> Any:
-        if not is_copy(pool):
+        if not (is_copy(pool) or is_fake(pool)):
             pool = loop.drivers.of(pool, PoolCopies).current(loop, pool, make)
         return real(pool, *args, **options)
 
@@ -151,11 +152,18 @@ def redis_changes(module: Any) -> Changes:
             _redis_copy,
             taking_back="release",
             has_lent=_has_redis_lent,
+            is_fake=_is_fakeredis,
         )
         yield from (untraced_method(*change) for change in changes)
     for name in ("send_command", "read_response"):
         if not inspect.iscoroutinefunction(getattr(module.Connection, name)):
             yield untraced_method(module.Connection, name)
+
+
+def _is_fakeredis(pool: Any) -> bool:
+    """Such a pool has no sockets, and the greetings of a copy would shift saved schedules."""
+    classes = getattr(vars(pool).get("connection_class"), "__mro__", ())
+    return any(kind.__module__.startswith("fakeredis") for kind in classes)
 
 
 def _redis_copy(_: Any, pool: Any) -> Any:

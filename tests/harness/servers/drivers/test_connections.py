@@ -302,6 +302,12 @@ def test_a_global_client_of_redis_serves_each_run(module, redis_database):
         client.close()
 
 
+def test_a_pool_of_fakeredis_is_left_as_it_is():
+    client = pytest.importorskip("fakeredis").FakeRedis()
+    client.client_setname("older")
+    assert scheduled(client.client_getname) == client.client_getname()
+
+
 def test_django_still_guards_the_programs_coroutines(url):
     wallets = django_model(url).objects
 
