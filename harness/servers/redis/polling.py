@@ -12,7 +12,8 @@ from .keyspace import Keyspace
 _FREE_REPEATS = 300
 _GROWTH = 0.0002  # seconds for each further repeat
 _LONGEST = 0.05  # seconds, which is less than a usual timeout of a socket
-_SLEEP = 0.0009  # A longer gap between two requests shows that time passes anyway.
+_SLEEP = 0.005  # seconds between two requests; the clock of a busy event loop takes smaller steps
+_SHORT_SLEEPS = 0.25  # seconds for all the free repeats, which show that time passes anyway
 
 
 class PollingDelay:
@@ -21,6 +22,7 @@ class PollingDelay:
     def __init__(self, keyspace: Keyspace) -> None:
         self._keyspace = keyspace
         self._repeats = Counter[tuple[bytes, ...]]()
+        self._first_asked: dict[tuple[bytes, ...], float] = {}
         self._last_answer = -math.inf
 
     def of(self, command: Command) -> float:
@@ -34,7 +36,12 @@ class PollingDelay:
         # The value is left out, since each attempt at a lock may have a new token.
         subject = tuple(command.words[:2] if command.name.startswith("SET") else command.words)
         subject += tuple(part.payload for part in command.queued)
-        self._repeats[subject] += 1
+        repeats = self._repeats[subject]
+        is_paced = repeats == _FREE_REPEATS and now > self._first_asked[subject] + _SHORT_SLEEPS
+        if is_paced or not repeats:
+            self._first_asked[subject] = now
+            repeats = 0
+        self._repeats[subject] = repeats + 1
         delay = min(max(self._repeats[subject] - _FREE_REPEATS, 0) * _GROWTH, _LONGEST)
         self._last_answer = max(self._last_answer, now + delay)
         if delay:

@@ -355,6 +355,19 @@ def test_polling_without_sleep_sees_an_expiry(redis_database):
     scheduled(program)
 
 
+@pytest.mark.parametrize("pause", by_depth([0], [0, 0.001]))
+def test_async_polling_is_slowed_unless_it_sleeps(redis_database, pause):
+    async def program():
+        async with redis.asyncio.from_url(redis_database) as client:
+            await client.set("lease", 1, px=500)
+            while await client.exists("lease"):
+                await asyncio.sleep(pause)
+            assert len(requests()) < 510
+            assert bool(omitted()) == (not pause)
+
+    scheduled(program)
+
+
 KILLED_RUN = """
 import os, redis
 from quorate.support.keeper import family
