@@ -791,16 +791,3 @@ class Omission:
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
-TURNING_FAILURES = frozenset(
-    {
-        OmissionKind.WRITTEN_OUTSIDE_RUNS,
-        OmissionKind.OLDER_CONNECTION,
-        OmissionKind.KEPT_SCHEMA,
-        OmissionKind.DATED_ROWS,
-        OmissionKind.UNCONTROLLED_SERVER,
-        OmissionKind.SERVER_TIMING,
-        OmissionKind.LIBRARY_STATE,
-        OmissionKind.SLOWED_POLLING,
-    }
-)
-"""The doubts that remain beside a failure, since they may be its cause."""

@@ -8,7 +8,21 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
-from .kinds import TURNING_FAILURES, Omission
+from .kinds import Omission, OmissionKind
+
+TURNING_FAILURES = frozenset(
+    {
+        OmissionKind.WRITTEN_OUTSIDE_RUNS,
+        OmissionKind.OLDER_CONNECTION,
+        OmissionKind.KEPT_SCHEMA,
+        OmissionKind.DATED_ROWS,
+        OmissionKind.UNCONTROLLED_SERVER,
+        OmissionKind.SERVER_TIMING,
+        OmissionKind.LIBRARY_STATE,
+        OmissionKind.SLOWED_POLLING,
+    }
+)
+"""The doubts that remain beside a failure, since they may be its cause."""
 
 _collectors: list[list[Omission]] = []
 
