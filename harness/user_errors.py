@@ -175,7 +175,12 @@ def is_users(file: str) -> bool:
 @cache
 def is_own(file: str) -> bool:
     """True for a file of the program itself: not Python's, an installed library's, or ours."""
-    return is_foreign(file) and _INSTALLED.isdisjoint(file.split("/"))
+    return is_foreign(file) and not is_installed(file)
+
+
+def is_installed(file: str) -> bool:
+    """True for a file among the installed packages of any environment."""
+    return not _INSTALLED.isdisjoint(file.split("/"))
 
 
 @cache

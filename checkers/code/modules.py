@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
 
+from ...harness.user_errors import is_installed
 from ...language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
 
 OURS = "quorate."
@@ -81,4 +82,4 @@ def is_code(name: str) -> bool:
         return False
     if name.startswith(OURS):
         return name.startswith(_CODE)
-    return not file.startswith(_INSTALLED)
+    return not (file.startswith(_INSTALLED) or is_installed(file))

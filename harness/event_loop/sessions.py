@@ -50,6 +50,8 @@ class SessionDriver:
     """The number of calls of `apply` that have begun and not ended."""
     have_steps_overlapped = False
     _has_projected = False
+    _progressed = 0.0
+    """The last time at which a call of `apply` began or ended."""
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
@@ -92,10 +94,12 @@ class SessionDriver:
     def _applying(self) -> Iterator[None]:
         self.have_steps_overlapped |= self.applying > 0
         self.applying += 1
+        self._progressed = self.loop.scheduler.now
         try:
             yield
         finally:
             self.applying -= 1
+            self._progressed = self.loop.scheduler.now
 
     async def begin(self, initial: Named) -> None:
         """Put the session into its initial state."""
@@ -175,12 +179,28 @@ class SessionDriver:
         return self.call(name, *arguments)
 
     async def finished(self, tasks: Collection[asyncio.Task[Any]]) -> None:
-        """Wait until tasks are done or blocked, or one has raised."""
-        await self.loop.idle()
-        if not all(task.done() for task in tasks):
-            far = max(self.loop.deadlines(), default=0) - self.loop.time()
-            seconds = max(PATIENCE, far + 1)
-            await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
+        """Wait until tasks are done or blocked, or one has raised.
+
+        They are blocked if no step begins or ends within `PATIENCE` and the timers that run then.
+        """
+        loop = self.loop
+        await loop.idle()
+        since = loop.time()
+        while not await self._end_by(tasks, since + PATIENCE):
+            last = max(loop.deadlines(), default=None)
+            if self._progressed <= since and last and await self._end_by(tasks, last + 1):
+                return
+            if self._progressed <= since:
+                return
+            since = self._progressed
+
+    async def _end_by(self, tasks: Collection[asyncio.Task[Any]], limit: float) -> bool:
+        """Wait for tasks until a time. True if all are done, or one has raised."""
+        if all(task.done() for task in tasks):
+            return True
+        seconds = max(limit - self.loop.time(), 0)
+        done, left = await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
+        return not left or any(not task.cancelled() and task.exception() for task in done)
 
     async def step(
         self, label: Label, before: Named, after: Named, *, expected: Named | None = None

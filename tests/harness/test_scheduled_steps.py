@@ -259,3 +259,33 @@ def test_several_tasks_settle_at_once():
     assert run(program, DelayChooser(Schedule()), patience=math.inf, limit=60).ending is None
     assert (counter.count, len(times)) == (4, 4)
     assert max(times) < 0.01
+
+
+class Sleeper(Counter):
+    async def apply(self, sleeps):
+        for seconds in sleeps:
+            await asyncio.sleep(seconds)
+
+
+@pytest.mark.parametrize(
+    ("steps", "ends"),
+    [
+        ([[330]] * 5, True),
+        ([[1], [7200], [86_400], [86_400]], True),
+        ([[1, 86_400]], True),
+        ([[330], [100] * 100], False),
+    ],
+)
+def test_each_step_of_a_task_has_its_own_patience(steps, ends):
+    async def lane(driver):
+        for sleeps in steps:
+            await driver.call("apply", sleeps)
+
+    async def program():
+        driver = SessionDriver(asyncio.get_running_loop())
+        driver.session = Sleeper()
+        await driver.finished([task := driver.spawn(lane(driver), "lane")])
+        assert task.done() == ends
+        task.cancel()
+
+    assert run(program, DelayChooser(Schedule()), patience=math.inf, limit=60).ending is None
