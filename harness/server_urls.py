@@ -84,7 +84,7 @@ def _chosen(server: object, variable: str) -> str | None:
 
 
 def _require_top_level(function: str) -> None:
-    advice = "call it at the top of the module"
+    advice = "call it at the top of the module, or in a fixture with scope='session'"
     if here.scheduler is not None:
         here.scheduler.escape(f"it calls {function} within a run; {advice}")
     if not leases.may_set_up():

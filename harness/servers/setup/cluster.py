@@ -25,6 +25,8 @@ from ..postgres.backend import Backend, Login, PasswordNeeded, ServerError
 from .throwaway import postgres_server
 from .urls import ServerUrl, address_text
 
+__tracebackhide__ = True  # for pytest
+
 FAILURES = OSError, ServerError, PasswordNeeded
 _OLDEST = 13
 _ENDING = 10.0  # seconds that a terminated backend gets

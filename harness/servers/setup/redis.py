@@ -20,6 +20,8 @@ from ..turns import free_number, turn
 from .throwaway import redis_server
 from .urls import ServerUrl, address_text
 
+__tracebackhide__ = True  # for pytest
+
 _ANSWERING = 30.0  # seconds
 _CLEAR_SERVER = encode("FLUSHALL"), encode("SCRIPT", "FLUSH"), encode("FUNCTION", "FLUSH")
 
@@ -29,7 +31,10 @@ class _Target:
 
     def __init__(self, url: str) -> None:
         """Raises UsageError."""
-        self.parts = parts = ServerUrl.of(url, ("redis", "unix"), "redis://localhost:6379/0")
+        schemes = "redis", "rediss", "unix"
+        self.parts = parts = ServerUrl.of(url, schemes, "redis://localhost:6379/0")
+        if parts.scheme.startswith("rediss"):
+            raise UsageError("Quorate cannot use Redis with TLS: name a server with redis://")
         self.address: Address = parts.path
         number = parts.options.get("db", "")
         if parts.scheme != "unix":
@@ -80,6 +85,8 @@ class _Target:
 
     def problem(self, error: object) -> str:
         """The words for an error."""
+        if str(error).startswith("NOAUTH"):
+            error = "a password is needed, between a colon and @ in the URL"
         return f"Redis at {address_text(self.address)}: {getattr(error, 'strerror', '') or error}"
 
 

@@ -57,8 +57,8 @@ class SqlFiles:
             with closing(connect()) as backend:
                 for statement in _statements(script):
                     if problem := statement.run(backend):
-                        line = script.count("\n", 0, statement.start) + 1
-                        raise UsageError(f"{file}:{line}: {problem}")
+                        line = script.count("\n", 0, problem.position) + 1
+                        raise UsageError(f"{file}:{line}: {problem.text}")
                 if backend.query("SELECT pg_current_xact_id_if_assigned()") != [[""]]:
                     raise UsageError(f"{file} ends within a transaction: add COMMIT")
 
@@ -136,10 +136,18 @@ def schema_of(given: object, folder: Path) -> Schema:
     path = folder / given if os.path.exists(folder / given) else Path(given)
     if not os.path.isdir(path):
         return SqlFiles([path])
-    files = [file for file in path.rglob("[!.]*.sql") if not _UNDOING_FILE.fullmatch(file.name)]
+    files = [file for file in path.rglob("[!.]*.sql") if not _undoes(file)]
     if not files:
         raise UsageError(f"{given} has no .sql files; for other migrations, give a function")
-    return SqlFiles(sorted(files, key=_by_numbers))
+    files.sort(key=_by_numbers)
+    files.sort(key=lambda file: file.name.startswith("R__"))  # Flyway runs these last.
+    return SqlFiles(files)
+
+
+def _undoes(file: Path) -> bool:
+    """True if a file takes a migration back. Without a twin, `count_down.sql` does not."""
+    twin = file.with_name(re.sub(r"(?<=[-_])down\.sql$", "up.sql", file.name))
+    return bool(_UNDOING_FILE.fullmatch(file.name)) or (twin != file and twin.exists())
 
 
 def _by_numbers(file: Path) -> list[str | int]:
@@ -161,20 +169,30 @@ def _read(file: Path) -> str:
 
 
 @dataclass(frozen=True)
+class _Problem:
+    text: str
+    position: int
+
+
+@dataclass(frozen=True)
 class _Statement:
-    """A statement with its masked `code`, its position, and the rows that follow a COPY."""
+    """A statement with its masked `code`, its position, and the rows that follow a COPY.
+
+    The `text` may begin with comments, which lie before `start`.
+    """
 
     text: str
     code: str
     start: int
     data: str | None = None
 
-    def run(self, backend: Backend) -> str:
+    def run(self, backend: Backend) -> _Problem | None:
         """Return the problem, if there is one."""
         if "\\" in self.code:
-            return "this is a command of psql, not SQL"
+            return _Problem("this is a command of psql, not SQL", self.start)
         if _ON_A_DATABASE.match(self.code):
-            return "a schema cannot create, alter or drop a database, since Quorate makes its own"
+            text = "a schema cannot create, alter or drop a database, since Quorate makes its own"
+            return _Problem(text, self.start)
         request = messages.query(self.text)
         if self.data is None:  # The server ignores this, unless it waits for rows.
             request += messages.message(b"f", b"its rows have to end with the line \\.\0")
@@ -187,16 +205,24 @@ class _Statement:
             if error.code == _UNDEFINED_OBJECT and _ON_RIGHTS.match(self.code):
                 with suppress(ServerError):  # It has aborted a transaction.
                     backend.query("SELECT")
-                    return ""
-            return str(error)
-        return ""
+                    return None
+            return self._problem(error)
+        return None
+
+    def _problem(self, error: ServerError) -> _Problem:
+        """Only the first line: after an open quote, the server cites the whole rest of the file."""
+        text = re.sub(r"(?s)\n.*", " ...", str(error))
+        character = int(messages.error_fields(error.response).get("P", 0))  # It counts from 1.
+        index = min(character, len(self.text.rstrip())) - 1
+        comments = len(self.text) - len(self.code)
+        return _Problem(text, self.start + max(index - comments, 0))
 
 
 def _statements(script: str) -> Iterator[_Statement]:
     start = 0
     for copy in _COPY.finditer(script):
         yield from _split(script[start : copy.start()], start)
-        yield _Statement(copy[1], "copy", copy.start(), copy[2])
+        yield _Statement(copy[1], sql.masked(copy[1]), copy.start(), copy[2])
         start = copy.end()
     yield from _split(script[start:], start)
 

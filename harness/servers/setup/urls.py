@@ -11,6 +11,8 @@ from ....support.errors import UsageError
 from ....support.passwords import hide
 from ..contract import Address
 
+__tracebackhide__ = True  # pytest would show the pieces of a password that was misread.
+
 
 @dataclass(frozen=True, repr=False)
 class ServerUrl:
@@ -41,8 +43,10 @@ class ServerUrl:
         password = options.pop("password", unquote(parts.password or ""))
         hide(password)
         is_misread = "@" in parts.path or parts.fragment or re.search(r"[,\s]", host)
-        if parts.scheme.partition("+")[0] not in schemes or is_misread:
+        if not parts.scheme or is_misread:
             raise refusal
+        if parts.scheme.partition("+")[0] not in schemes:
+            raise UsageError(f"the server's URL has to begin with {urlsplit(example).scheme}://")
         user = options.pop("user", unquote(parts.username or ""))
         return cls(parts.scheme, user, password, host, port, unquote(parts.path), options)
 

@@ -29,6 +29,10 @@ def test_a_folder_runs_in_order_and_its_dump_gives_the_same(tmp_path):
         "V2.1__b.sql": "CREATE INDEX CONCURRENTLY ON a (t); INSERT INTO a VALUES ('it''s;')",
         "V10__c.sql": "INSERT INTO a VALUES (E'\\\\.\\n'), (NULL)",
         "V10__c.down.sql": "DROP TABLE a",
+        "V11-up.sql": "",
+        "V11-down.sql": "DROP TABLE a",
+        "V12__count_down.sql": "CREATE TABLE b ()",
+        "R__view.sql": "CREATE VIEW v AS TABLE b",
     }.items():
         (tmp_path / name).write_text(text)
     url = postgres_url(schema=tmp_path)
@@ -63,6 +67,8 @@ def test_a_function_runs_once_and_its_engine_stays_usable(monkeypatch):
     ("text", "message"),
     sample(
         [
+            ("SELECT 1;\n-- éééééé\nCREATE TABLE a (\nn intt\n)", 's.sql:4: type "intt"'),
+            ("SELECT 'a;\nSELECT 1;", r"s.sql:1: unterminated .*'a; \.\.\.$"),
             ("SELECT 1;\n-- b\nCREATE TABLE a (n int;", "s.sql:3: syntax error"),
             ("\\connect shop\n", "s.sql:1: this is a command of psql"),
             ("BEGIN; CREATE TABLE a ()", "add COMMIT"),
@@ -87,11 +93,20 @@ def test_a_bad_file_is_named(tmp_path, text, message):
         ({"schema": lambda _: None}, "left the database empty"),
         ({"env": "A=B"}, "env has to be"),
         ({"server": "dbname=a"}, "has to be a URL"),
+        ({"server": "redis://localhost"}, "has to begin with postgresql://"),
     ],
 )
 def test_bad_arguments(arguments, message):
     with pytest.raises(UsageError, match=message):
         postgres_url(**arguments)
+
+
+def test_a_url_of_redis_is_told_what_to_change(redis_database):
+    address = redis_database.rpartition("@")[2]
+    with pytest.raises(UsageError, match="a password is needed"):
+        redis_url(server=f"redis://{address}")
+    with pytest.raises(UsageError, match="TLS"):
+        redis_url(server=f"rediss://{address}")
 
 
 @pytest.mark.parametrize("server", [throwaway.postgres_server, throwaway.redis_server])
@@ -130,3 +145,10 @@ def test_a_function_that_cannot_run_twice_is_told_why_it_does():
     postgres_url(schema=migrate)
     with pytest.raises(UsageError, match=r"runs again .* already exists"):
         postgres_url(schema=migrate, name="second")
+
+
+@pytest.mark.parametrize("function", [postgres_url, redis_url])
+def test_pytest_shows_no_frame_with_the_pieces_of_a_misread_password(function):
+    with pytest.raises(UsageError, match="write / as %2F") as raised:
+        function(server="redis://:with/slash@localhost")
+    assert len(raised.traceback.filter(raised)) == 1
