@@ -2,7 +2,8 @@
 
 NOTE(shifted-deadlines): During a run, a key's deadline in the server is its virtual date plus
 `SHIFT`. The server thus keeps, moves, compares and drops deadlines by its own rules, but never
-reaches one. We delete the keys that are due before each request.
+reaches one. We delete the keys that are due before each request. A deadline from outside the run
+stays real, since its key may belong to somebody else.
 """
 
 from __future__ import annotations
@@ -29,29 +30,28 @@ class Deadlines:
     def __init__(self, monitor: RedisClient, number: str) -> None:
         self._monitor = monitor
         self._number = number
-        self._adopted: dict[tuple[bytes, int], int] = {}
-        """The real deadline for each key and virtual deadline that is from outside the run."""
+        self._real: dict[tuple[bytes, int], int] = {}
+        """For each key with a real deadline, the virtual date of that at the first reading."""
+        self.foreign: set[bytes] = set()
+        """The keys that had a real deadline at the last reading."""
 
     def read(self, lead: int) -> dict[bytes, int]:
-        """The virtual deadlines. Real ones become virtual."""
+        """The virtual dates of all deadlines."""
         stored = self._stored()
-        changed = {key: date - lead + SHIFT for key, date in stored.items() if date < SHIFT}
-        self._adopted |= {(key, date - SHIFT): stored[key] for key, date in changed.items()}
-        self._write(changed)
-        return {key: date - SHIFT for key, date in (stored | changed).items()}
-
-    def is_adopted(self, key: bytes, date: int) -> bool:
-        """True if a deadline was set outside the run."""
-        return (key, date) in self._adopted
+        self.foreign = {key for key, date in stored.items() if date < SHIFT}
+        dates = {key: date - SHIFT for key, date in stored.items()}
+        for key in self.foreign:
+            dates[key] = self._real.setdefault((key, stored[key]), stored[key] - lead)
+        return dates
 
     def expire(self, key: bytes) -> None:
         """Delete a key."""
         self._write({key: 1})
 
     def restore(self, lead: int) -> None:
-        """Give each key the real deadline that it had before, or the time that it has left."""
+        """Give each key of a run the time that it has left."""
         dates = {key: date - SHIFT for key, date in self._stored().items() if date >= SHIFT}
-        self._write({key: self._adopted.get((key, at), at + lead) for key, at in dates.items()})
+        self._write({key: date + lead for key, date in dates.items()})
 
     def _stored(self) -> dict[bytes, int]:
         return dict(self._monitor.call("EVAL", _READ, 0, self._number))

@@ -220,19 +220,21 @@ class Keyspace:
 
     def expire(self) -> None:
         """Remove the keys that are due. Subscribers hear `expired`, and not our `del`."""
-        due = self._take_due()
-        for date, number, key in due:
-            self._deadlines[number].expire(key)
-            self.changes += 1
-            if self._deadlines[number].is_adopted(key, date):
+        due = []
+        for _, number, key in self._take_due():
+            if key in self._deadlines[number].foreign:
                 what = "an expiry that was set outside the run"
                 note_omission(OmissionKind.UNCONTROLLED_SERVER.of(what))
+            else:
+                self._deadlines[number].expire(key)
+                self.changes += 1
+                due.append((number, key))
         if not (due and self.listeners):
             return
         for discard in self.listeners:
             discard()
         events = events_of(self.monitor)
-        for _, number, key in due if b"x" in events or b"A" in events else ():
+        for number, key in due if b"x" in events or b"A" in events else ():
             real = self.numbers[number]
             if b"K" in events:
                 self.monitor.call("PUBLISH", b"__keyspace@%d__:%b" % (real, key), "expired")

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
 from ....support.omissions import OmissionKind
+from ....support.passwords import hide
 from ..contract import Address, Request, RunClock, Unschedulable
 from . import resp, scripts
 from .channels import Subscriptions
@@ -149,6 +150,8 @@ class RedisSession:
             [reply] = self._exchange(resp.encode("DBSIZE"))
             return reply if reply.startswith(b"-") else error.frame
         keyspace.credentials = self._credentials
+        if self._credentials:
+            hide(self._credentials[-1].decode(errors="replace"))
         self._translator.number = int(command.words[-1]) if is_selecting else 0
         number = keyspace.lease(self._translator.number)
         setup = [resp.encode("SELECT", number), resp.encode("CLIENT", "ID")]

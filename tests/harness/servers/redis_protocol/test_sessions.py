@@ -222,7 +222,7 @@ def test_order_is_the_same_on_another_server(run, redis_server):
 
 def test_a_kept_database_gets_real_times_back_and_others_are_spared(run, redis_server):
     with redis.Redis.from_url(redis_server) as plain:
-        plain.set("old", 1, ex=9000)
+        plain.set("old", 1, ex=2000)
         deadline = plain.pexpiretime("old")
 
         def program(client):
@@ -231,7 +231,7 @@ def test_a_kept_database_gets_real_times_back_and_others_are_spared(run, redis_s
             client.xgroup_create("jobs", "group", 0)
             client.xreadgroup("group", "first", {"jobs": ">"})
             time.sleep(3000)
-            assert 5000 < client.ttl("old") <= 6000
+            assert client.pexpiretime("old") == deadline
 
         run(program, redis_server)
         run(lambda client: client.flushall(), f"{redis_server}?db=9")
