@@ -33,6 +33,8 @@ class ServerUrl:
             f"the server has to be a URL with one host, such as {example}; "
             "in a password, write / as %2F, ? as %3F and # as %23"
         )
+        if as_typed := re.search(r"://[^:/@]*:(?!\d+/)(.+)@", url):  # A refused URL has one too.
+            hide(as_typed[1])
         try:
             parts = urlsplit(url)
             options = dict(parse_qsl(parts.query))

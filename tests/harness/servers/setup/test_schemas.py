@@ -10,6 +10,7 @@ from quorate.harness.servers.leases import expecting_writes
 from quorate.harness.servers.setup import throwaway
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
+from quorate.support.passwords import without_passwords
 from quorate.tests.depth import sample
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 
@@ -152,3 +153,4 @@ def test_pytest_shows_no_frame_with_the_pieces_of_a_misread_password(function):
     with pytest.raises(UsageError, match="write / as %2F") as raised:
         function(server="redis://:with/slash@localhost")
     assert len(raised.traceback.filter(raised)) == 1
+    assert without_passwords("url = with/slash") == "url = ***"
