@@ -14,7 +14,7 @@ from ....support.omissions import OmissionKind
 from ....support.passwords import hide
 from ... import outside
 from ...servers.contract import Address, Request
-from ...servers.postgres import tls
+from ...servers.postgres import display, tls
 from ...servers.postgres.sql import commands, masked
 from ...servers.postgres.statements import Statement
 from ...servers.protocols import known_servers
@@ -158,7 +158,7 @@ class Origin:
     def leave_run(self) -> None:
         """Let go of the run, and keep the requests that may have set up the session."""
         if self.descriptor is not None:
-            self._requests = [trip.request for trip in _trips(self.descriptor)]
+            self._requests = _not_rolled_back(self.descriptor)
             self.descriptor = None
 
     @property
@@ -173,6 +173,8 @@ class Origin:
         texts = (request.text for request in self._requests if not request.has_failed)
         parts = (text[x.start : x.end].strip() for text in texts for x in commands(masked(text)))
         copy.statements = [*self.statements, *filter(_SETTING.match, parts)]
+        if any(map(display.may_lack_values, copy.statements[len(self.statements) :])):
+            _name("its copy lacks the whole value of a long or secret setting")
         copy.server = self.server
         if setup := "; ".join(copy.statements):
             with copy.descriptor.without_points():
@@ -185,6 +187,19 @@ class Origin:
 def _trips(descriptor: RelayedDescriptor) -> list[RoundTrip]:
     log = descriptor.loop.servers.log
     return [entry.trip for entry in log if entry.connection is descriptor.connection and entry.trip]
+
+
+def _not_rolled_back(descriptor: RelayedDescriptor) -> list[Request]:
+    lasting: list[Request] = []
+    pending: list[Request] = []
+    for entry in descriptor.loop.servers.log:
+        if entry.connection is not descriptor.connection or entry.trip is None:
+            continue
+        pending.append(entry.trip.request)
+        if not entry.is_in_transaction:
+            lasting += [] if entry.trip.request.rolls_back else pending
+            pending = []
+    return lasting + pending
 
 
 def _name_unset(descriptor: RelayedDescriptor, setup: str) -> None:

@@ -19,6 +19,7 @@ FEW_BYTES = 400
 _SHORT_RESULT = 60
 _SHORT_VALUE = 60
 _HIDDEN = "'***'"
+_CUT = "..."
 _SECRET = re.compile(r"passw|crypt\s*\(|://[^/\s]*:[^/\s]*@", re.IGNORECASE)
 _EPOCH = datetime(2000, 1, 1)
 
@@ -43,6 +44,11 @@ _ARRAYS = 1000, 1005, 1007, 1009, 1015, 1016, 1021, 1022, 1182, 1185, 1231, 2951
 def has_secret(text: str) -> bool:
     """True if a text may hold a password."""
     return _SECRET.search(text) is not None
+
+
+def may_lack_values(shown: str) -> bool:
+    """True if `statement_text` may have cut or hidden a value in its result."""
+    return _HIDDEN in shown or f"{_CUT}'" in shown
 
 
 def statement_text(text: str, bound: bytes, types: bytes, codec: str) -> str:
@@ -122,7 +128,7 @@ def _literal(text: str, type_id: int) -> str:
     if has_secret(text):
         return _HIDDEN
     if len(text) > _SHORT_VALUE:
-        text = text[:_SHORT_VALUE] + "..."
+        text = text[:_SHORT_VALUE] + _CUT
     return "'" + text.replace("'", "''").replace("\n", " ") + "'"
 
 

@@ -49,6 +49,8 @@ def test_a_global_connection_is_new_in_each_run_and_keeps_its_settings(driver, u
         made = driver.connect(url)
         value(made, "SET work_mem = '77MB'")
         made.commit()
+        value(made, "SET work_mem = '88MB'")
+        made.rollback()
         return made
 
     def program():
@@ -61,6 +63,19 @@ def test_a_global_connection_is_new_in_each_run_and_keeps_its_settings(driver, u
     assert [scheduled(program) for _ in range(3)] == [(1, 0, "77MB")] * 3
     assert is_lazy or value(connection(), "SELECT n FROM wallet") == 2
     connection().close()
+
+
+def test_a_setting_that_cannot_be_copied_whole_is_named(url):
+    @cache
+    def connection():
+        made = pytest.importorskip("psycopg").connect(url, autocommit=True)
+        made.execute("SELECT set_config('a.b', %s, false)", ["c" * 100])
+        return made
+
+    with recording() as record:
+        for _ in range(2):
+            scheduled(lambda: value(connection(), SPEND))
+    assert [doubt.kind for doubt in record.doubts()] == [OmissionKind.OLDER_CONNECTION]
 
 
 def test_a_global_connection_keeps_the_setting_that_a_policy_reads(driver, database):
