@@ -126,6 +126,8 @@ class History:
     messages: tuple[str, ...] = ()
     strict: bool = True
     events: list[Event] = field(default_factory=list)
+    may_give_way: bool = True
+    """False if `Contention` excuses nothing."""
 
     def add(self, event: Event) -> int:
         """Append an event, and return its position."""
@@ -135,7 +137,9 @@ class History:
     def then(self, *events: Event) -> History:
         """A copy with further events."""
         longer = [*self.events, *events]
-        return History(self.initial, self.path, self.messages, self.strict, longer)
+        return History(
+            self.initial, self.path, self.messages, self.strict, longer, self.may_give_way
+        )
 
     @property
     def shown(self) -> Named:

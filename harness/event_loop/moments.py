@@ -144,11 +144,16 @@ class StepMoments:
         """After `end`, let so many round trips pass one at a time, in the order of their coming."""
         self._loop.servers.gate = self._gate
         self._stops += self._kept
+        last = None
         for _ in range(most):
             await self._loop.idle()
             if not self._stops:
                 break
-            self._stops.popleft().gate.held = False
+            others = (stop for stop in self._stops if stop.user is not last)
+            stop = next(others, self._stops[0])  # The requests of a pipeline come all at once.
+            self._stops.remove(stop)
+            stop.gate.held = False
+            last = stop.user
         self.end()
 
     def _threads(self) -> list[ScheduledThread]:

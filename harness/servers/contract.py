@@ -57,6 +57,8 @@ class Request:
     """True if it has ended a transaction without a commit."""
     is_contended: bool = False
     """True if it may have given up, or left something out, because of another connection."""
+    is_in_vain: bool = False
+    """True if it is a write whose condition has failed, perhaps because of another connection."""
     omissions: tuple[Omission, ...] = ()
     """All in it that is not controlled. The result names each with the program's line."""
 

@@ -186,6 +186,22 @@ class OmissionKind(Enum):
         "mark the action as a `@request` if one call must take effect only once",
     )
     """After a lost answer, the code took a step twice that the spec may take at any time."""
+    UNTRUE_ANSWER = (
+        _DOUBT,
+        "the spec has these results only in other states, so they may mislead a client: {}",
+        "retry, or answer with a result that means only that the client should try again",
+    )
+    """Under contention or after a lost answer, a step gave a result that the state belies."""
+    GIVEN_WAY = (
+        _LIMIT,
+        "that clients try again after these steps, which count as not taken: {}",
+        "wait or retry in the code if they do not",
+    )
+    LONG_PAUSE = (
+        _LIMIT,
+        "a step that stalls for more than {} beside another, so that its lease or key expires",
+        "let the lease lapse in a step of the spec, or use `quorate interleave`",
+    )
     ABANDONED_STEP = (
         _LIMIT,
         "the unfinished work that a lost answer to a commit leaves in these steps: {}",
@@ -594,6 +610,17 @@ class OmissionKind(Enum):
         "other dates and hours, at which a saved trace may replay differently: {}",
         "pass the date to the statement, and let the adapter or the test choose it",
     )
+    UNDIVIDED_REQUEST = (
+        _LIMIT,
+        "races between the rows or the inner statements of one request to PostgreSQL: {}",
+        "send its statements one by one, or test it with `quorate stress`",
+    )
+    UNDIVIDED_TRANSACTION = (
+        _DOUBT,
+        "these requests to PostgreSQL read, write and commit, and nothing ran in between: {}",
+        "send the COMMIT as a request of its own, or leave it to autocommit",
+    )
+    """A query or a procedure holds a whole transaction, so no race with it was tried."""
     SERVER_VALUE = (
         _LIMIT,
         "values of a server that differ from run to run: {}",

@@ -121,7 +121,11 @@ class OrderSearch:
         is_silent = not call.is_acknowledged and (call.result is None or call.result is IGNORE)
         if call.may_be_dropped and is_silent:
             yield replace(self._lossy(before, call), is_whole=False)
-        if call.has_given_way and not self._claims_work(before, call):
+        if (
+            call.has_given_way
+            and self._history.may_give_way
+            and not self._claims_work(before, call)
+        ):
             yield replace(before, is_whole=False)
 
     def _claims_work(self, before: Explanation, call: CallSpan) -> bool:

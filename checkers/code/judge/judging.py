@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from ....harness.history import Call, FreeRun, History, Observation, Reboot
 from ....harness.lockstep.coverage import hidden_parts
+from ....harness.lockstep.results import result_differences
 from ....language.semantics import ObservableSemantics
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap
@@ -70,6 +71,13 @@ class Judge:
     def returns(self, action: str) -> bool:
         """True if an action has a result."""
         return self._spec.semantics.returns(action)
+
+    def knows_result(self, history: History, label: Label, result: object) -> bool:
+        """True if the spec has a result in some nearby state, so that it means something."""
+        if result is IGNORE or not self.returns(label.action):
+            return False
+        known = self._spec.results(self._spec.starts(history), label)
+        return any(not result_differences(other, result) for other in known)
 
     def judge(self, history: History) -> Judgement:
         """Decide if some order of the spec's steps gives the history's answers and observations.

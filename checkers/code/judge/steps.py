@@ -14,6 +14,7 @@ from ....traces.differences import state_differences
 from ....traces.partial_states import Named
 
 _KEPT = 1 << 16  # results of each kind
+_NEARBY = 200  # states in which the results of an action are looked for
 
 
 class SpecSteps:
@@ -24,6 +25,7 @@ class SpecSteps:
         self._outcomes = lru_cache(_KEPT)(semantics.outcomes)
         self._arrivals = lru_cache(_KEPT)(self._arrive)
         self.successors = lru_cache(_KEPT)(semantics.successors)
+        self.results = lru_cache(_KEPT)(self._results)
         self._initial = tuple(x for x in semantics.initial_states() if not isinstance(x, Trap))
 
     def named(self, state: State) -> Named:
@@ -39,6 +41,15 @@ class SpecSteps:
         """The steps of a call, whatever they choose. Those with the label's choices come first."""
         outcomes = self._outcomes(state, Label(label.action, label.kind, label.parameters))
         return sorted(outcomes, key=lambda outcome: outcome.label.choices != label.choices)
+
+    def _results(self, starts: tuple[State, ...], label: Label) -> list[object]:
+        """The results of a call in the states near some states, and near the initial ones."""
+        states = [*starts, *self._initial[:_NEARBY]]
+        for state in states:
+            if len(states) < _NEARBY:
+                targets = dict.fromkeys(step.target for step in self.successors(state))
+                states += [x for x in targets if not isinstance(x, Trap) and x not in states]
+        return [step.result for state in states for step in self.outcomes(state, label)]
 
     def ends(self, state: State, labels: Iterable[Label]) -> list[State]:
         """The states that some steps lead to."""

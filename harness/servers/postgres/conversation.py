@@ -7,7 +7,7 @@ from collections import deque
 from contextlib import suppress
 from functools import cached_property
 
-from . import messages, pool, timeouts
+from . import autocommit, messages, pool, timeouts
 from .backend import Backend, ServerError, rows
 from .clock.control import SessionClock
 from .messages import HEADER, decoded
@@ -29,6 +29,7 @@ _LOCK_NOT_AVAILABLE = "55P03"
 _CONTENDED = "40001", _DEADLOCK, _LOCK_NOT_AVAILABLE
 _TROUBLE = "53", "57P0", "58"
 """The classes of SQLSTATE of a server that lacks resources, shuts down, or cannot use its disk."""
+_THROUGH_TABLES = frozenset({Trait.READS, Trait.WRITES, Trait.TRIES_LOCK})
 _ENDING = "commit", "end", "rollback", "abort", "prepare"
 
 
@@ -51,9 +52,11 @@ class Conversation:
         """The timeout on whose behalf the statement is being interrupted."""
         self.has_waited = False
         self.has_ended = False
+        self.owes_commit = False
+        """True from the transaction that the relay opens until the answer to its end."""
         self._reader = reader
         self._clock = clock
-        self._routines: list[frozenset[Trait]] = []
+        self._calls_routine = False
         self._history: set[Trait] = set()
         self._transaction = Transaction(shared.prepared.setdefault(backend.login, set()))
         self._transaction_began = math.inf
@@ -95,7 +98,7 @@ class Conversation:
             return False
         verbs = {command.verb for command in self.statement.query.commands}
         is_alone = self._status == b"I" and not verbs & {"begin", "start"}
-        return is_alone or bool(verbs & {"commit", "end"})
+        return is_alone or self.owes_commit or bool(verbs & {"commit", "end"})
 
     @property
     def _has_failed(self) -> bool:
@@ -114,7 +117,7 @@ class Conversation:
         starts = {}
         if self.is_in_transaction:
             starts[timeouts.TRANSACTION] = self._transaction_began
-        if self._is_synced:
+        if self._is_synced and not self.owes_commit:
             idle = timeouts.IDLE_IN_TRANSACTION if self.is_in_transaction else timeouts.IDLE
             starts[idle] = self.since
         return {name: start + self.timeouts.seconds(name) for name, start in starts.items()}
@@ -125,7 +128,7 @@ class Conversation:
         self.has_waited = False
         self.since = self.shared.clock.now
         self.traits = frozenset()
-        self._routines = []
+        self._calls_routine = False
         if not self.is_in_transaction:
             self._transaction_began = self.since
         if self._skips_to_sync:
@@ -134,14 +137,32 @@ class Conversation:
             self._foresee(statement)
         self._transaction.begin(statement, self.traits)
 
+    def needs_own_commit(self, statement: Statement) -> bool:
+        """True if others must be able to run between the next request and its implicit commit."""
+        if self._transaction.is_open or self.has_ended or not statement.is_point:
+            return False
+        traits = statement.query.traits.union(*self._routines(statement))
+        return autocommit.needs_own_commit(statement, traits)
+
+    def _routines(self, statement: Statement) -> list[frozenset[Trait]]:
+        """The traits of the stored SQL that a statement calls, or reaches through its tables."""
+        calls = statement.query.calls
+        found = self.monitor.routine_traits(calls) if calls else []
+        if stored := self._clock.stored_traits(statement) & _THROUGH_TABLES:
+            found.append(stored)
+        return found
+
     def _foresee(self, statement: Statement) -> None:
         query = statement.query
-        if query.calls:
-            self._routines = self.monitor.routine_traits(query.calls)
-        self.traits = query.traits.union(*self._routines)
+        routines = self._routines(statement)
+        self._calls_routine = bool(routines)
+        self.traits = query.traits.union(*routines)
+        statement.omissions += (*autocommit.untried_races(statement, self.traits),)
         if Trait.SETS_BY_PARAMETER in self.traits:
             self.traits |= traits_of(statement.text)
         self._history |= self.traits
+        if Trait.COMPUTES_WITH_TIMEOUT in self.traits:
+            statement.name("an expression that reads a timeout, which Quorate has extended")
         if query.sleep_edits:
             self.monitor.expect_sleep(self.pid)
         if Trait.SLEEPS in self.traits and (not query.sleep_edits or self.may_within(Trait.SLEEPS)):
@@ -154,6 +175,7 @@ class Conversation:
         """Pass on the request that was accepted."""
         has_failed = self._has_failed
         statement = self.statement
+        opens = statement.defers_commit and not self._transaction.is_open
         kinds = statement.kinds
         payload = statement.payload
         has_edits = statement.query.edits or kinds.count(b"P") > 1 or kinds[-1] in b"cf"
@@ -163,7 +185,11 @@ class Conversation:
             self._expect(kinds)
         self._is_finished = False
         payload = self._clock.with_stand_ins(payload, self.statement.codec)
-        if (settings := self._clock.settings(self.statement)) and not has_failed:
+        settings = self._clock.settings(statement)
+        if opens:
+            self.owes_commit = True
+            settings.append("BEGIN")
+        if settings and not has_failed:
             self._ask(*settings, then=payload)
         else:
             self.backend.send(payload)
@@ -192,7 +218,8 @@ class Conversation:
         commands = self.statement.query.commands
         if self._transaction.has_written and len(commands) == 1:
             return []
-        calls = bool(self._routines)
+        is_fetching = any(command.verb in ("fetch", "move") for command in commands)
+        calls = self._calls_routine or (is_fetching and Trait.WRITES in self._history)
         return [
             command.end
             for command in commands
@@ -232,7 +259,12 @@ class Conversation:
             case b"S":
                 self._reader.note_parameters(response)
         self._transaction.note(response)
-        self.output.append(response)
+        if isinstance(self.statement, autocommit.ImplicitCommit):
+            self.owes_commit = kind != b"Z"
+            if kind not in b"123C":
+                self.output.append(response)
+        elif not (self.owes_commit and kind == b"Z"):
+            self.output.append(response)
 
     def _failed(self, response: bytes) -> bytes:
         """Follow an error, and return the one that the client gets."""

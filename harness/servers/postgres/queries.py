@@ -21,16 +21,22 @@ _CACHED = 10_000  # letters
 class Trait(Enum):
     """Something that a text may do. In procedural code strings count too: they can be executed."""
 
+    READS = r"\b(select|perform|merge|using)\b|\bset\b[^;]*?\bfrom\b"
+    """It reads other rows than those that it changes."""
+    WRITES = r"\b(insert|merge)\s+into\b|\bdelete\s+from\b|\bupdate\s[^;]*?\bset\b"
+    COMMITS = r"\b(commit|rollback)\b"
     LISTENS = r"\blisten\s"
     NOTIFIES = r"\bpg_notify\b|\bnotify\s+[\w\"]+\s*[,;]"
     SIGNALS = r"\bpg_(terminate|cancel)_backend\b"
     SLEEPS = r"\bpg_sleep(_for|_until)?\s*\("
     NAMES_TIMEOUT = r"(lock|statement|session|transaction)_timeout"
     NAMES_LOCK_TIMEOUT = r"\block_timeout"
+    COMPUTES_WITH_TIMEOUT = r"(\block|statement|session|transaction)_timeout'\s*\)\s*(::|[=<>!])"
     TRIES_LOCK = r"\bskip\s+locked\b|\bpg_try_advisory|\block_not_available\b"
     PREPARES = r"\bprepare\s+transaction\b"
     ELUDES_PROBE = r"\W(commit|rollback|create|alter|drop|grant|revoke|execute)\b"
     """As a procedure, it may make changes of which no lock is left when it ends."""
+    SEEDS = r"(^|;)\s*set\s+((local|session)\s+)?seed\b"
     RESETS = r"\b(reset|discard)\s+all\b"
     CATCHES = (
         r"\b(when|or)\s+(others|deadlock_detected|transaction_rollback|lock_not_available"

@@ -8,6 +8,7 @@ from dataclasses import replace
 from ..contract import Address, RunClock
 from ..leases import Database, leased
 from . import pool
+from .autocommit import ImplicitCommit
 from .backend import Backend, Login
 from .clock.control import SessionClocks
 from .conversation import Conversation
@@ -71,8 +72,13 @@ class Relay:
         """End the waits whose time is up, and the sessions that were kept only for a wait."""
         self.waits.expire()
         while self._orphans and (done := [left for left in self._orphans if not left.is_waiting]):
-            self._orphans.remove(done[0])
-            self.waits.remove(done[0])
+            orphan = done[0]
+            if orphan.owes_commit and not orphan.has_ended:
+                orphan.accept(ImplicitCommit(orphan.statement.codec))
+                self.waits.act(orphan, orphan.send)
+            else:
+                self._orphans.remove(orphan)
+                self.waits.remove(orphan)
 
     def detach(self, conversation: Conversation, *, has_said_goodbye: bool) -> None:
         """Note that a client is gone.

@@ -9,6 +9,7 @@ from dataclasses import replace
 from ....support.passwords import hide
 from ..contract import Request, Unschedulable
 from . import messages
+from .autocommit import ImplicitCommit
 from .backend import Login, PasswordNeeded, ServerError
 from .conversation import Conversation
 from .messages import HEADER, decoded, encoded, message
@@ -63,7 +64,13 @@ class PostgresSession:
 
     def requests(self, data: bytes) -> Sequence[Request]:
         """See `ServerSession`."""
-        return self._reader.read(data)
+        found = self._reader.read(data)
+        if self._conversation is not None and len(found) == 1:
+            with _blaming_the_server:
+                if self._conversation.needs_own_commit(found[0]):
+                    found[0].defers_commit = True
+                    found.append(ImplicitCommit(found[0].codec))
+        return found
 
     def begin(self, request: Request) -> None:
         """See `ServerSession`."""
@@ -75,7 +82,7 @@ class PostgresSession:
                 self._log_in(replace(self._login, password=decoded(request.payload[HEADER:-1])))
             elif request.kinds.endswith(b"X") or self._conversation is None:
                 self.has_ended = True
-            else:
+            elif self._conversation.owes_commit or not isinstance(request, ImplicitCommit):
                 self.is_waiting = True
                 self._relay.run(self._conversation, request)
 
@@ -155,8 +162,9 @@ class PostgresSession:
         if conversation in woken:
             del woken[0]
         conversation.catch_up()
-        self._output += conversation.output
-        conversation.output.clear()
+        if conversation.has_ended or not conversation.owes_commit:
+            self._output += conversation.output
+            conversation.output.clear()
         self.is_waiting = conversation.is_waiting
         self.has_ended |= conversation.has_ended
         if not self.is_waiting:

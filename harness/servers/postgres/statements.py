@@ -37,6 +37,8 @@ class Statement(Request):
     bound: bytes = b""
     """The end of the Bind message, from the formats of the parameters on."""
     codec: str = "utf-8"
+    defers_commit: bool = False
+    """True if an `ImplicitCommit` follows it."""
 
     @property
     def query(self) -> Query:

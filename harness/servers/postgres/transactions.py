@@ -26,7 +26,8 @@ _HARMLESS = re.compile(
     "ANALYZE|BEGIN|CHECKPOINT|CLOSE|COPY|DEALLOCATE|DECLARE|DISCARD|LISTEN|LOAD|LOCK|MOVE|PREPARE"
     "|RESET|SET|START|UNLISTEN|VACUUM"
 )
-_QUERIES = "select", "with", "values"
+_TAKEN = "23505", "23P01"  # the violations of a unique or an exclusion constraint
+_QUERIES = "select", "with", "values", "table", "fetch", "move"
 _NESTED_WRITE = re.compile(r"\b(into|delete|set|lo_\w+|lowrite)\b")
 
 
@@ -49,7 +50,8 @@ class Transaction:
         self.has_defined = False
         """True if the session may have changed functions or triggers."""
         self._prepared = prepared
-        self._is_open = False
+        self.is_open = False
+        """True once a statement has run in it."""
         self._has_failed = False
         self._savepoints: list[tuple[str, bool]] = []
         self.begin(Statement(b""), frozenset())
@@ -59,6 +61,7 @@ class Transaction:
         self._statement = statement
         self._notifies = Trait.NOTIFIES in traits
         self._eludes_probe = Trait.ELUDES_PROBE in traits
+        self._commits_within = Trait.COMMITS in traits
         self._commands = iter(statement.query.commands)
         self._rows: list[bytes] = []
         self._count = 0
@@ -80,29 +83,30 @@ class Transaction:
             case b"s":
                 self._suspend()
             case b"V":
-                self._is_open = self.has_written = True
+                self.is_open = self.has_written = True
             case b"E":
                 self._fail(messages.error_fields(response, statement.codec))
-            case b"Z" if response == messages.READY and self._is_open:
+            case b"Z" if response == messages.READY and self.is_open:
                 self._end(is_committed=not self._has_failed)
 
     def _suspend(self) -> None:
         """A client that asks for one row gets no tag, although a write has run to its end."""
         verbs = [command.verb.upper() for command in self._statement.query.commands]
-        self._is_open = True
+        self.is_open = True
         self.has_written |= self._notifies or any(verb in _COUNTING for verb in verbs)
         self._tell(self._result())
 
     def _complete(self, tag: str) -> None:
         command = next(self._commands, None) or sql.Command("", "", 0)
         verb = tag.partition(" ")[0]
-        self._is_open = True
+        self.is_open = True
         self.has_written |= self._notifies and not tag.endswith(" 0")
         outcome = tag.replace("INSERT 0 ", "INSERT ")
         if verb in _READING and command.verb not in ("create", "refresh"):
             outcome = self._result()
         elif verb in _COUNTING or self._statement.kinds.endswith(b"c"):
             self.has_written |= not tag.endswith(" 0")
+            self._statement.is_in_vain |= tag.endswith(" 0")
             if values := self._values():
                 outcome += f": {values}"
         elif verb in ("COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE") or tag == "PREPARE TRANSACTION":
@@ -140,14 +144,18 @@ class Transaction:
     def _end(self, *, is_committed: bool) -> None:
         self._statement.commits |= is_committed and self.has_written
         self._statement.rolls_back |= not is_committed
-        self._is_open = self._has_failed = self.has_written = False
+        self.is_open = self._has_failed = self.has_written = False
         self._savepoints.clear()
 
     def _fail(self, fields: dict[str, str]) -> None:
         text = fields.get("M", "")
         if self._statement.query.has_secret or display.has_secret(text):
             text = re.sub(r'".*"', '"***"', text, flags=re.DOTALL)
-        self._statement.has_failed = self._has_failed = self._is_open = True
+        command = next(self._commands, None)
+        if command and command.verb.upper() in _PROCEDURAL and not self.is_open:
+            self._statement.commits |= self._commits_within and not self._statement.is_contended
+        self._statement.has_failed = self._has_failed = self.is_open = True
+        self._statement.is_in_vain |= fields.get("C") in _TAKEN
         self._tell(text)
 
     def _result(self) -> str:

@@ -11,20 +11,24 @@ from .cases import Lanes
 from .runner import lane_name
 
 
-def facts_of(call: int, log: Sequence[LogEntry], lane: str, lanes: Lanes) -> Iterator[Event]:
+def facts_of(
+    call: int, log: Sequence[LogEntry], lane: str, lanes: Lanes, *, declines: bool = False
+) -> Iterator[Event]:
     """The events for the judge, from the part of the log during which a lane has made a call.
 
     The threads and jobs of a lane have its name in front. Any other actor may work for any lane.
+    A failed compare-and-set is contention only if the call `declines`, and another has committed.
     """
     names = [lane_name(lanes, at) for at in range(len(lanes))] if log else []
     contended = set()
+    is_overtaken = declines and any(entry.trip and entry.trip.request.commits for entry in log)
     commits = Counter[str]()
     for trip in {entry.trip for entry in log if entry.trip}:
         owners = (name for name in names if f"{trip.actor} ".startswith(f"{name} "))
         owner = next(owners, trip.actor)
         if owner == lane or owner not in names:
             commits[owner] += trip.request.commits
-            if trip.request.is_contended:
+            if trip.request.is_contended or (is_overtaken and trip.request.is_in_vain):
                 contended.add(owner)
     if not commits[lane] and any(not commits[owner] for owner in contended):
         yield Contention(call)

@@ -19,16 +19,19 @@ from .....harness.event_loop.threads import actor
 from .....harness.history import (
     Answer,
     Call,
+    Contention,
     FreeRun,
     Observation,
     ProcessesEnd,
     Refusal,
 )
 from .....harness.lockstep.session_run import is_passive
+from .....harness.outside import note_omission
 from .....harness.user_errors import raised_by_code
 from .....language.declare.processes import move_of
 from .....language.values.core import State
 from .....language.values.labels import Label
+from .....support.omissions import OmissionKind
 from .....traces.differences import state_differences
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
@@ -169,8 +172,11 @@ class LaneRun:
         except Exception as error:
             self._advise(error, remedy(log[logged:]))
             raise
-        if number not in self._errors:
-            self.history.events += facts_of(number, log[logged:], actor(), self.case.lanes)
+        if (trips := log[logged:]) and number not in self._errors:
+            is_in_vain = any(entry.trip and entry.trip.request.is_in_vain for entry in trips)
+            declines = is_in_vain and self._declines(step.label, answer)
+            lanes = self.case.lanes
+            self.history.events += facts_of(number, trips, actor(), lanes, declines=declines)
         if answer is None:
             return
         if is_answer(driver, step.label, answer.result):
@@ -180,6 +186,27 @@ class LaneRun:
         if not is_last and driver.has("quiet"):
             await driver.settle()
             self.history.add(answer)
+
+    def _declines(self, label: Label, answer: Answer | None) -> bool:
+        """True if a call is refused, or answers with a word that the spec lacks, such as "busy"."""
+        if answer is None:
+            return True
+        is_word = isinstance(answer.result, str) and self._judge.returns(label.action)
+        return is_word and not self._judge.knows_result(self.history, label, answer.result)
+
+    def _name_excuses(self) -> None:
+        """Name the steps that have given way, if the history is right only for that reason."""
+        events = self.history.events
+        excused = {event.call for event in events if isinstance(event, Contention)}
+        if not excused or self._judge.judge(replace(self.history, may_give_way=False)):
+            return
+        results = {event.call: event.result for event in events if isinstance(event, Answer)}
+        for number, (label, told) in self._answers().items():
+            if number in excused:
+                result = results.get(number)
+                misleads = result and self._judge.knows_result(self.history, label, result)
+                kind = OmissionKind.UNTRUE_ANSWER if misleads else OmissionKind.GIVEN_WAY
+                note_omission(kind.of(f"{label.action}{told} under contention"))
 
     def _advise(self, error: Exception, advice: str) -> None:
         """End the run for an exception, with some advice in place of its further lines."""
@@ -196,6 +223,10 @@ class LaneRun:
         judgement, shown = await self._observe()
         if not judgement:
             self._diverge(shown, ())
+        else:
+            self._name_excuses()
+        if driver.loop.servers.is_used and driver.loop.scheduler.is_timed:
+            note_omission(OmissionKind.LONG_PAUSE.of(f"{DELAY * 1000:.0f} ms"))
         if not (judgement.is_exact and is_done):
             return
         if is_passive(self.subjects.instance.ir):

@@ -78,6 +78,7 @@ class _Trial:
     is_explained: bool = False
     is_acknowledged: bool = False
     is_taken_twice: bool = False
+    misleads: bool = False
 
     def __post_init__(self) -> None:
         (self.step,) = self.subjects.paths.lane(self.case.states[-1], self.case.steps)
@@ -167,11 +168,23 @@ class _Trial:
         judgement, history = await observed(driver, judge, self._history(), exact=False)
         self.shown = history.shown
         self.is_explained = bool(judgement)
+        self.misleads = not self.is_acknowledged and self._is_untrue(history)
         label = self.step.label
         if label.kind is not Kind.REQUEST and all(type(x) is Node for _, x in label.parameters):
             twice = self._history()  # A worker that tries again may rightly take the next job.
             twice.add(Answer(twice.add(Call(label))))
             self.is_taken_twice = bool(judge.judge(twice.then(Observation(self.shown))))
+
+    def _is_untrue(self, history: History) -> bool:
+        """True if the result is one of the spec's, but not even a second call would give it."""
+        judge = self.subjects.judge
+        label = self.step.label
+        if self.result is IGNORE or not self.result:
+            return False
+        again = self._history()
+        again.add(Answer(again.add(Call(label)), self.result))
+        again.add(Observation(history.shown))
+        return judge.knows_result(history, label, self.result) and not judge.judge(again)
 
     def _history(self) -> History:
         """The step as an interrupted call. Only the spec's own result tells that it is done."""
@@ -288,6 +301,9 @@ class LostAnswerTester(CaseRunner):
 
     def _judge_trial(self, trial: _Trial, found: LostAnswers) -> None:
         action = trial.step.label.action
+        if trial.misleads:
+            told = f"{action} → {show(trial.result)} after a lost answer"
+            found.omissions.append(OmissionKind.UNTRUE_ANSWER.of(told))
         if trial.is_explained:
             return
         if trial.is_taken_twice:

@@ -10,9 +10,10 @@ from ...contract import RunClock
 from .. import messages, pool
 from ..backend import Backend, Login, ServerError
 from ..messages import HEADER, decoded, encoded
+from ..queries import Trait
 from ..statements import Statement
 from .schema import Column, Reach, Schema, kept_schema, own_schemas
-from .stand_ins import TICKS, TIME, rewritten
+from .stand_ins import SALT, TICKS, TIME, UUID_FUNCTIONS, rewritten
 from .usage import DATE_PARAMETER, SEEDED
 
 _RUNNING = frozenset(b"QBE")  # the messages that plan or run a statement
@@ -91,6 +92,10 @@ class SessionClock:
                 batch[index] = messages.message(sent[:1], body)
         return b"".join(batch)
 
+    def stored_traits(self, statement: Statement) -> frozenset[Trait]:
+        """The traits of the schema's views, rules and functions that a statement may reach."""
+        return self._database.schema.reach(statement.sql).stored_traits
+
     def settings(self, statement: Statement) -> list[str]:
         """Note a request, and return the statements that precede it. SET takes no snapshot."""
         if not (statement.query.text and _RUNNING.intersection(statement.kinds)):
@@ -101,7 +106,7 @@ class SessionClock:
         statement.omissions += (*reach.omissions, *database.mixed_orders(reach))
         if DATE_PARAMETER.search(statement.bound):  # The text for people has the values in place.
             statement.omissions += database.schema.reach(encoded(statement.text)).omissions
-        self._has_own_seed |= "setseed" in reach.calls
+        self._has_own_seed |= "setseed" in reach.calls or Trait.SEEDS in statement.query.traits
         if reach.defines:
             self._has_defined = True
             database.defined |= reach.calls
@@ -122,7 +127,9 @@ class SessionClock:
             settings.append(f"SET {TICKS} = {ticks}")
         if ticks:
             clock.now += ticks / 1e6
-            self._stale_at = clock.now + _STALE
+            self._stale_at = clock.now + (0 if statement.query.sleep_edits else _STALE)
+        if calls & UUID_FUNCTIONS and self._has_own_seed:
+            settings.append(f"SET {SALT} = '{clock.entropy.random()}'")
         if calls & SEEDED and not self._has_own_seed:
             settings.append(f"SET seed = {clock.entropy.random()}")
         return settings

@@ -13,6 +13,7 @@ from functools import lru_cache, partial
 from .....support.omissions import Omission, OmissionKind
 from ...leases import Database
 from ..backend import Backend, ServerError
+from ..queries import Trait, traits_of
 from . import catalog
 from .catalog import Definition
 from .stand_ins import REPLACED, UUID_FUNCTIONS, Rewriting, rewritten
@@ -65,6 +66,7 @@ class Reach:
     omissions: tuple[Omission, ...]
     ordered: frozenset[Column]
     assigned: frozenset[Column]
+    stored_traits: frozenset[Trait]
 
 
 class Schema:
@@ -79,6 +81,7 @@ class Schema:
         dated: Iterable[tuple[str, str]] = (),
     ) -> None:
         self._usages = {definition: usage_of(definition.sql) for definition in definitions}
+        self._traits = {definition: _traits(definition) for definition in definitions}
         self._controlled = set(controlled)
         self._owned = defaultdict[str, list[Definition]](list)
         self._is_ours = is_ours
@@ -140,6 +143,7 @@ class Schema:
             omissions=tuple(dict.fromkeys(omissions)),
             ordered=frozenset(column for column, usage in stamps if column.name in usage.ordered),
             assigned=frozenset(column for column, usage in stamps if column.name in usage.assigned),
+            stored_traits=frozenset().union(*(self._traits[stored] for stored in reached)),
         )
 
     def _reached(self, start: Usage) -> list[Definition]:
@@ -187,6 +191,11 @@ def _omission(column: Column, usage: Usage) -> Omission | None:
         return column.doubt
     verb = "select" if column.source is Source.INITIAL_ROWS else "insert"
     return OmissionKind.SERVER_VALUE.of(str(column)) if verb in usage.names else None
+
+
+def _traits(definition: Definition) -> frozenset[Trait]:
+    has_statements = definition.kind in ("function", "view", "rule")
+    return traits_of(definition.sql) if has_statements else frozenset()
 
 
 def _calls(usage: Usage) -> set[str]:

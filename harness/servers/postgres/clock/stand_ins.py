@@ -19,6 +19,8 @@ TIME = "quorate.time"
 """The setting with the start of the transaction, and the start and the end of the statement."""
 TICKS = "quorate.ticks"
 """The setting with the microseconds by which `clock_timestamp()` may still advance."""
+SALT = "quorate.salt"
+"""The setting that keeps UUIDs apart if the program repeats a seed of its own."""
 
 _SETTING = f"current_setting('{TIME}', true)"
 _SECONDS = f"NULLIF(split_part({_SETTING}, ' ', {{}}), '')::float8"
@@ -27,7 +29,7 @@ _STATEMENT = f"to_timestamp({_SECONDS.format(2)})"
 _COUNT = f"GREATEST(concat('0', current_setting('{TICKS}', true))::int - 1, 0)"
 _LEFT = f"set_config('{TICKS}', {_COUNT}::text, false)::int * interval '1 us'"
 _TICKING = f"to_timestamp({_SECONDS.format(3)}) - {_LEFT}"
-_DIGITS = "md5(random()::text || random()::text)"
+_DIGITS = f"md5(concat(random(), random(), current_setting('{SALT}', true)))"
 _UUID = f"overlay(overlay({_DIGITS} PLACING '4' FROM 13) PLACING '8' FROM 17)"
 UUID_FUNCTIONS = frozenset({"gen_random_uuid", "uuid_generate_v4", "uuidv4"})
 _FUNCTIONS = {
@@ -80,6 +82,8 @@ def reading_at(phrase: Phrase, index: int) -> Reading | None:
         return None
     following = "".join(map(phrase.text, range(index + 1, index + 4)))
     if phrase.text(index) in _KEYWORDS:
+        if _is_a_name(phrase, index):
+            return None
         has_precision = following.startswith("(") and following.endswith(")")
         found = Reading(name, index, index)
         if has_precision:
@@ -91,6 +95,15 @@ def reading_at(phrase: Phrase, index: int) -> Reading | None:
     else:
         return None
     return None if phrase.text(found.first - 1) in _BEFORE_A_NAME else found
+
+
+def _is_a_name(phrase: Phrase, index: int) -> bool:
+    """True if a keyword is a column's label without AS, or a variable that PL/pgSQL sets."""
+    before = phrase.text(index - 1)
+    if before in (";", "declare", "begin", "into", "strict") or phrase.text(index + 1) == ":=":
+        return True
+    follows_value = before.isdigit() or before.endswith(("'", '"', ")", "]"))
+    return follows_value and phrase.clause in ("select", "returning")
 
 
 def rewritten(sql: str, rules: Rewriting) -> str:

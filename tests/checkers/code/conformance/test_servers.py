@@ -83,6 +83,8 @@ def test_code_that_blocks_the_loop_is_told_to_use_threads(tested):
         ({"lock": "FOR UPDATE SKIP LOCKED", "if_skipped": True}, "no order of these steps"),
         *when_deep(
             ({"lock": "FOR UPDATE NOWAIT"}, ""),
+            ({"lock": "", "if_stale": "busy"}, ""),
+            ({"lock": "", "if_stale": False}, "no order of these steps"),
             ({"spec": "BothWays"}, ""),
             ({"spec": "BothWays", "locks_first": False}, "retry the transaction"),
         ),
@@ -91,3 +93,21 @@ def test_code_that_blocks_the_loop_is_told_to_use_threads(tested):
 def test_a_step_may_give_way_but_neither_lose_its_work_nor_deadlock(tested, options, complaint):
     found = complaints(tested("overlaps", "threaded", **options))
     assert [complaint in text for text in found] == ([True] if complaint else []), found
+
+
+@pytest.mark.parametrize("lock", ["", *when_deep("FOR UPDATE")])
+def test_two_statements_in_autocommit_race(tested, lock):
+    found = complaints(tested("overlaps", "async", lock=lock, at_once=True))
+    assert ["no order of these steps" in text for text in found] == ([] if lock else [True])
+
+
+@pytest.mark.parametrize("excuse", ["sold out", *when_deep("try again")])
+def test_an_excuse_that_means_something_else_is_a_doubt(quorate, database, monkeypatch, excuse):
+    shutil.copytree(HERE / "seats", ".", dirs_exist_ok=True)
+    monkeypatch.setenv("SEATS_URL", database("CREATE TABLE seats AS SELECT 2 AS free"))
+    monkeypatch.setenv("SEATS_EXCUSE", excuse)
+    words = "--stages", "crashes,overlaps", "--schedules", 8, "--workers", 1, "--json", "-"
+    ran = quorate("conform", "seats.py", "--against", "seat_adapter.py:Adapter", *words)
+    said = " ".join(complaints(ran.json))
+    for occasion in ("under contention", "after a lost answer"):
+        assert (occasion in said) == (excuse == "sold out"), said

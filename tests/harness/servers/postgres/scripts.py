@@ -18,6 +18,11 @@ CREATE TABLE notes (body text);
 CREATE SEQUENCE numbers;
 CREATE FUNCTION bump(row_id int) RETURNS void LANGUAGE sql
     AS 'UPDATE t SET n = n + 1 WHERE id = row_id';
+CREATE VIEW bumping AS SELECT bump(1)::text;
+CREATE TABLE routed (n int);
+CREATE FUNCTION route() RETURNS trigger LANGUAGE plpgsql
+    AS 'BEGIN PERFORM bump(NEW.n); RETURN NULL; END';
+CREATE TRIGGER route BEFORE INSERT ON routed FOR EACH ROW EXECUTE FUNCTION route();
 CREATE FUNCTION claim() RETURNS bigint LANGUAGE sql
     AS $$ SELECT nextval('numbers') FROM t FOR UPDATE $$;
 CREATE FUNCTION careful(row_id int) RETURNS text LANGUAGE plpgsql AS $$ BEGIN

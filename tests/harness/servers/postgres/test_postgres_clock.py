@@ -304,3 +304,23 @@ def test_the_real_date_is_named(own, sql, value, kinds):
     with outside.recording() as record:
         scheduled(program)
     assert [omission.kind for omission in record.doubts()] == kinds
+
+
+def test_a_keyword_of_time_may_be_a_name(own):
+    def work(connection):
+        connection.execute("DO $$DECLARE current_time date := now(); BEGIN END$$")
+        assert value(connection, "SELECT 1 current_date") == 1
+        assert value(connection, "SELECT DISTINCT ON (1) current_date") == THEN.date()
+
+    on(own, work)
+
+
+@pytest.mark.parametrize("seeding", ["SELECT setseed(0.5)", "SET seed = 0.5"])
+def test_a_seed_of_the_program_repeats_numbers_but_not_uuids(own, seeding):
+    def draw(connection):
+        connection.execute(seeding)
+        return connection.execute("SELECT random(), gen_random_uuid()").fetchone()
+
+    first, second = on(own, lambda connection: (draw(connection), draw(connection)))
+    assert first[0] == second[0]
+    assert first[1] != second[1]

@@ -41,6 +41,11 @@ ENDINGS = [
     (["DO 'BEGIN PERFORM bump(9); END'"], ""),
     (["DO 'BEGIN PERFORM bump(1); END'"], "commits"),
     (["DO 'BEGIN PERFORM bump(1); COMMIT; END'"], "commits"),
+    (["DO 'BEGIN PERFORM bump(1); COMMIT; PERFORM 1 / 0; END'"], "commits" + "rolls back"),
+    (["TABLE bumping"], "commits"),
+    (["INSERT INTO routed VALUES (1)"], "commits"),
+    (["INSERT INTO routed VALUES (9)"], ""),
+    (["BEGIN", "DECLARE c CURSOR FOR SELECT bump(1)", "FETCH c", "COMMIT"], "commits"),
     (["NOTIFY news"], "commits"),
     (["SELECT pg_notify('news', '')"], "commits"),
 ]

@@ -7,16 +7,22 @@ TAKE = "UPDATE jars SET coins = {} WHERE side = 'left'"
 PUT = "UPDATE jars SET coins = coins + 1 WHERE side = 'right'"
 PUT_BACK = "UPDATE jars SET coins = coins + 1 WHERE side = 'left'"
 TAKE_BACK = "UPDATE jars SET coins = coins - 1 WHERE side = 'right' AND coins > 0"
+AT_ONCE = (
+    "UPDATE jars SET coins = CASE side WHEN 'left' THEN had - 1 ELSE 3 - had END "
+    f"FROM ({READ} {{}}) AS seen (had) WHERE had > 0"
+)
 
 
-def move(url, lock="FOR UPDATE", if_skipped=False, is_split=False):
+def move(url, lock="FOR UPDATE", if_skipped=False, is_split=False, if_stale=None):
     with psycopg.connect(url) as connection:
         row = connection.execute(f"{READ} {lock}").fetchone()
         if row is None:
             return if_skipped
         if not row[0]:
             return False
-        connection.execute(TAKE.format(row[0] - 1))
+        condition = "" if if_stale is None else f" AND coins = {row[0]}"
+        if not connection.execute(TAKE.format(row[0] - 1) + condition).rowcount:
+            return if_stale
         try:
             if is_split:
                 connection.commit()
@@ -38,8 +44,11 @@ class Mover:
     def __init__(self, url):
         self.url = url
 
-    async def move(self, lock="FOR UPDATE", is_split=False):
+    async def move(self, lock="FOR UPDATE", is_split=False, at_once=False):
         async with await psycopg.AsyncConnection.connect(self.url) as connection:
+            if at_once:
+                await connection.set_autocommit(True)
+                return bool((await connection.execute(AT_ONCE.format(lock))).rowcount)
             (coins,) = await (await connection.execute(f"{READ} {lock}")).fetchone()
             if not coins:
                 return False

@@ -1,0 +1,69 @@
+"""Others can run between a request that reads and writes, and its implicit commit."""
+
+import asyncio
+
+import pytest
+
+from quorate.tests.harness.servers.fixtures import scheduled
+from quorate.tests.harness.servers.postgres.scripts import FIRST, answered, connect, play, psycopg
+
+asyncpg = pytest.importorskip("asyncpg")
+
+ONCE = "INSERT INTO notes SELECT 'a' WHERE NOT EXISTS (SELECT FROM notes)"
+
+
+def test_the_commit_is_a_request_of_its_own(url):
+    async def program():
+        connection = await asyncpg.connect(url, statement_cache_size=0)
+        assert await connection.fetchval(f"{ONCE} RETURNING body") == "a"
+        with pytest.raises(asyncpg.DivisionByZeroError):
+            await connection.execute(f"{FIRST}; SELECT 1 / 0")
+        assert not connection.is_in_transaction()
+        await connection.execute(FIRST)
+        await connection.close()
+        return [request.text for request in answered() if request.commits]
+
+    assert scheduled(program) == ["(autocommit)", FIRST]
+
+
+def test_a_deferred_constraint_still_fails_the_statement(url):
+    unique = "CREATE TEMP TABLE once (n int UNIQUE INITIALLY DEFERRED)"
+    assert play(url, [unique, "INSERT INTO once SELECT n FROM t"]) == [("23505", 0)]
+
+
+def test_a_statement_that_waits_commits_after_its_client_has_left(url):
+    async def program():
+        async with await connect(url) as holder:
+            await holder.execute(f"BEGIN; {FIRST}")
+            leaver = await connect(url)
+            leaver.pgconn.send_query(b"SELECT bump(1)")
+            await asyncio.sleep(0.1)
+            await leaver.close()
+            await asyncio.sleep(0.1)
+            await holder.execute("COMMIT")
+            return await (await holder.execute("SELECT max(n) FROM t")).fetchone()
+
+    assert scheduled(program) == (2,)
+
+
+@pytest.mark.parametrize("turns", range(4))
+def test_the_commit_does_not_need_a_loop_that_is_blocked(url, turns):
+    async def program():
+        async with await connect(url) as awaiting:
+            with psycopg.connect(url, autocommit=True) as blocking:
+                task = asyncio.create_task(awaiting.execute("SELECT bump(1)"))
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+                blocking.execute(FIRST)
+                await task
+
+    scheduled(program)
+
+
+def test_a_whole_transaction_in_one_request_is_a_doubt(url):
+    def program():
+        with psycopg.connect(url, autocommit=True) as connection:
+            connection.execute(f"BEGIN; {ONCE}; COMMIT")
+        return [omission.kind.name for omission in answered()[-1].omissions]
+
+    assert scheduled(program) == ["UNDIVIDED_TRANSACTION"]
