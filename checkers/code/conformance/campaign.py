@@ -26,13 +26,14 @@ from ....support.stalls import WorkerStalled
 from ....traces.trace import Outcome, Setting, stored
 from ..stages import CRASHES, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
-from .result import Conformance, DivergenceGroup, LargerCoverage, OverlapCoverage
+from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
 
 if TYPE_CHECKING:
     from .graph import SpecGraph
     from .larger import AgreedRuns
+    from .overlap.crashes import CrashTester
     from .overlap.states import SampledStates
 
 _SHARES = {
@@ -156,6 +157,20 @@ class _StartStates(NamedTuple):
 
 
 @dataclass
+class _CrashSearch:
+    """The search for `most` crashes in one instance, with what it has covered so far."""
+
+    start: _StartStates
+    tester: CrashTester
+    most: int
+    found: CrashCoverage = field(default_factory=CrashCoverage)
+
+    @property
+    def is_late(self) -> bool:
+        return any(omission.kind is OmissionKind.STOPPED for omission in self.found.omissions)
+
+
+@dataclass
 class _Campaign:
     adapter: Adapter
     options: ConformanceOptions
@@ -169,14 +184,8 @@ class _Campaign:
     larger: LargerCoverage | None = None
     agreed: Sequence[AgreedRuns] = ()
     larger_starts: list[_StartStates] = field(default_factory=list)
-    crash_notes: list[Omission] = field(default_factory=list)
-    striking: set[str] = field(default_factory=set)
-    struck: set[str] = field(default_factory=set)
-    crash_points: Counter[str] = field(default_factory=Counter)
-    can_leave_unsent: bool = False
-    tears: int = 0
-    faults: int = 0  # of the stage `crashes` alone
-    cancellations: int = 0
+    crash_searches: list[_CrashSearch] = field(default_factory=list)
+    tears: int = 0  # of the stage `larger` alone
     lost_answers: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
     is_on_server: bool = False
@@ -230,7 +239,7 @@ class _Campaign:
         return False
 
     def _run(self) -> None:
-        """Run the stages. Time that is left goes to the transitions that are left."""
+        """Run the stages. Time that is left goes to the work that can be resumed."""
         later = list(self._later_parts())
         weights = _SHARES[CampaignStage.TRANSITIONS] + sum(part.weight for part in later)
         least = self.deadline.remaining / weights / 2  # for each weight, if earlier work overruns
@@ -250,17 +259,11 @@ class _Campaign:
         for at, (stage, weight, work) in enumerate(later, 1):
             if outside.has_connected():  # Workers would disturb each other on that server.
                 self.options = replace(self.options, workers=1)
-            if self._can_go_on(stage):
-                self.ran += {stage}.difference(self.ran)
-                self.options.progress(f"stage {stage.value}")
-                try:
-                    work(share(weight, later[at:]))
-                except ProcessDied as died:
-                    self.reasons.append(
-                        f"stage {stage.value}: the code's process ended with {died}"
-                    )
-                except Limit.TIME.reached():
-                    self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
+            self._run_part(stage, work, share(weight, later[at:]))
+        if self.is_on_server and any(search.is_late for search in self.crash_searches):
+            is_shared = any(tester.ended is StopReason.LATE for tester in self.testers)
+            spare = Deadline(self.deadline.remaining / (2 if is_shared else 1))
+            self._run_part(CampaignStage.CRASHES, self._resume_crashes, spare)
         self._note_crashes()
         if self.are_overlaps_late:
             self._note_late("overlapping steps", sum(x.search.schedules for x in self.overlaps))
@@ -269,6 +272,20 @@ class _Campaign:
             if is_open and tester.ended is StopReason.LATE:
                 with strict_awaiting(self.adapter):
                     tester.drive(self.deadline)
+
+    def _run_part(
+        self, stage: CampaignStage, work: Callable[[Deadline], None], deadline: Deadline
+    ) -> None:
+        if not self._can_go_on(stage):
+            return
+        self.ran += {stage}.difference(self.ran)
+        self.options.progress(f"stage {stage.value}")
+        try:
+            work(deadline)
+        except ProcessDied as died:
+            self.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
+        except Limit.TIME.reached():
+            self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
 
     def _later_parts(self) -> Iterator[_Part]:
         """The work that applies, in order. That in the small instances has shorter findings."""
@@ -420,21 +437,24 @@ class _Campaign:
     ) -> None:
         from .overlap.crashes import CrashTester
 
-        for (about, instance, states), parts in self._divided(starts()):
-            tester = CrashTester(instance, self.adapter, self.options.flaws)
-            own, options = self._allowance("crashes inside steps", deadline, parts)
-            found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
-            left -= min(max(found.crashes, found.cancellations), left // parts)
-            self.tears += found.crashes
-            self.cancellations += found.cancellations
-            self.faults += found.crashes + found.cancellations
-            self.crash_notes += *found.omissions, *found.nodes
-            self.struck |= found.struck
-            self.crash_points.update(found.points)
-            self.striking |= found.striking
-            self.can_leave_unsent |= found.can_leave_unsent
-            if group is not None:
-                self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
+        for start, parts in self._divided(starts()):
+            tester = CrashTester(start.instance, self.adapter, self.options.flaws)
+            search = _CrashSearch(start, tester, max(left // parts, 1))
+            self.crash_searches.append(search)
+            self._advance(search, deadline, parts)
+            left -= min(max(search.found.crashes, search.found.cancellations), left // parts)
+
+    def _resume_crashes(self, deadline: Deadline) -> None:
+        for search in self.crash_searches:
+            if search.is_late and not (self.finding or deadline.is_over):
+                self._advance(search, deadline, 1)
+
+    def _advance(self, search: _CrashSearch, deadline: Deadline, parts: int) -> None:
+        about, instance, states = search.start
+        own, options = self._allowance("crashes inside steps", deadline, parts)
+        search.found, group = search.tester.searched(states, search.most, own.remaining, **options)
+        if group is not None:
+            self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
     def _lose_answers(
         self, starts: Callable[[], list[_StartStates]], steps: int, deadline: Deadline
@@ -465,27 +485,31 @@ class _Campaign:
 
     def _note_crashes(self) -> None:
         """Say what the crashes of all instances have left out."""
+        every = [search.found for search in self.crash_searches]
+        notes = [note for found in every for note in (*found.omissions, *found.nodes)]
+        striking = {action for found in every for action in found.striking}
+        faults = sum(found.crashes + found.cancellations for found in every)
         met = {  # in another instance
-            OmissionKind.UNPLACED_CRASH: self.striking,
-            OmissionKind.UNCRASHED_HOST: self.striking,
-            OmissionKind.UNOWNED_STEP: self.struck,
+            OmissionKind.UNPLACED_CRASH: striking,
+            OmissionKind.UNCRASHED_HOST: striking,
+            OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},
         }
-        for note in {(note.kind, note.subject): note for note in self.crash_notes}.values():
+        for note in {(note.kind, note.subject): note for note in notes}.values():
             if note.kind is OmissionKind.STOPPED:
-                self._note_late("crashes inside steps", self.faults)
+                self._note_late("crashes inside steps", faults)
             elif note.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(note))
             elif note.subject not in met.get(note.kind, ()):
                 self.omissions.append(note)
-        if self.striking:
+        if striking:
             self.omissions.append(OmissionKind.OTHER_MOMENTS.of())
-        is_tried = self.striking or self.crash_notes or any(map(_crashes_in, self.testers))
+        is_tried = striking or notes or any(map(_crashes_in, self.testers))
         can_crash = any(action.kind is Kind.CRASH for action in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
             self.omissions.append(OmissionKind.NO_CRASH.of())
         settings = (pair for tester in self.testers for pair in tester.parameters.items())
         losses = [value for name, value in settings if name.endswith("lossy")]
-        if self.can_leave_unsent and losses and not any(losses):
+        if any(found.can_leave_unsent for found in every) and losses and not any(losses):
             self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
 
     def _overlap(
@@ -566,6 +590,7 @@ class _Campaign:
         main = (failed or named or self.testers)[-1]
         result = total([tester.result() for tester in self.testers])
         overlaps = total_overlaps(self.overlaps)
+        crashes = [search.found for search in self.crash_searches]
         reasons = [*result.reasons, *self.reasons]
         if not result.edges:
             reasons.insert(0, "the instance has no step that could be tried")
@@ -586,10 +611,10 @@ class _Campaign:
             result,
             reasons=tuple(dict.fromkeys(reasons)),
             larger=self.larger,
-            tears=result.tears + self.tears,
-            cancellations=self.cancellations,
+            tears=result.tears + self.tears + sum(x.crashes for x in crashes),
+            cancellations=sum(x.cancellations for x in crashes),
             lost_answers=self.lost_answers,
-            crash_points=dict(self.crash_points),
+            crash_points=dict(sum((Counter(x.points) for x in crashes), Counter[str]())),
             overlaps=overlaps,
             stages=tuple(self.ran),
             failed_stage=CampaignStage.TRANSITIONS if failed else None,

@@ -7,7 +7,6 @@ from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
-from operator import attrgetter
 from typing import NamedTuple
 
 from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
@@ -15,7 +14,7 @@ from .....harness.event_loop.resources import Moment, PointKind
 from .....harness.event_loop.schedule import CANCEL, CRASH
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver
-from .....harness.history import History
+from .....harness.history import Event, History
 from .....harness.outside import has_relayed
 from .....language.values.core import Node
 from .....support.limits import NO_DEADLINE, Deadline
@@ -31,7 +30,7 @@ from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
 from .declared import HostProber
-from .priorities import CrashPlaces, Likeness, ranked, step_rank
+from .priorities import CrashPlaces, CrashTrial, Likeness, ranked, related_first, step_rank
 from .probes import InferredNode, StepMoment, StepProbe
 from .probing import StepProber
 from .runner import CaseRunner
@@ -54,6 +53,10 @@ class _FaultRun(NamedTuple):
     loss: int = 0
     point: PointKind | None = None
 
+    def placed(self, case: OverlapCase) -> OverlapCase:
+        """The case with this run's moment and loss."""
+        return replace(case, moment=self.moment, loss=self.loss)
+
     def fails_like(self, other: _FaultRun) -> bool:
         """True if it fails at the same moment and in the same way, or less mildly."""
         if self.half is not None and (other.half is None or self.half.events != other.half.events):
@@ -67,14 +70,16 @@ class _StruckStep(NamedTuple):
     probe: StepProbe | None
     runs: list[_FaultRun]
     doubts: list[Omission]
-    is_decisive: bool = False
+    decisive: Sequence[_FaultRun] = ()
+    """The failures that no other case can show to be harmless, or a wrong guess."""
+    is_sign: bool = False
+    """True if it is the first case of its action that leaves half a step."""
 
     @property
     def node(self) -> InferredNode:
         return (self.probe and self.probe.inferred) or InferredNode()
 
 
-_Trial = tuple[OverlapCase, CrashPlaces]
 Results = Sequence[tuple[OverlapCase, _StruckStep]]
 Runs = Sequence[tuple[OverlapCase, _FaultRun]]
 
@@ -84,7 +89,9 @@ class CrashTester(CaseRunner):
     """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
 
     _probe: StepProbe = field(default_factory=StepProbe)
-    _harmless_so_far: set[str] = field(default_factory=set)
+    _harmless_so_far: list[Event] = field(default_factory=list, init=False)
+    _waiting: list[CrashTrial] = field(default_factory=list, init=False)
+    _tried: list[tuple[OverlapCase, _StruckStep]] = field(default_factory=list, init=False)
 
     def searched(
         self,
@@ -95,37 +102,34 @@ class CrashTester(CaseRunner):
         seed: int = 0,
         workers: int = 1,
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
-        """Try about `most` faults of each kind, in a sample of the steps out of some states."""
+        """Try about `most` faults of each kind, in a sample of the steps out of some states.
+
+        On a real server, a further call goes on where time ran out, and reports on both.
+        """
         states = sampled(spec, seed)
-        steps = -(-(max(most, CRASHES) if has_relayed() else most) // 3)
-        sampler = OverlapSampler(states, seed, concurrent=self._concurrent)
-        cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
-        if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
-            cases += sampler.cancellations(steps)
         if has_relayed():
-            trials = ranked(self._trials(cases))[: -(-most // _IN_GROUP)]
-            cases = [case for case, _ in trials]
-            is_decisive = attrgetter("is_decisive")
-            found = self._each(self._struck_at, trials, workers, Deadline(seconds), is_decisive)
-            if any(map(is_decisive, found)):
-                del cases[len(found) :]
+            if not self._tried:
+                cases = self._sample(states, max(most, CRASHES), seed)
+                self._waiting = ranked(self._trials(cases))
+            untried = self._strike_by_rank(-(-most // _IN_GROUP), workers, Deadline(seconds))
         else:
+            cases = self._sample(states, most, seed)
             found = self._each(self._struck, cases, workers, Deadline(seconds))
-        results = _without_wrong_guesses(list(zip(cases, found, strict=False)))
-        runs = [
-            (replace(case, moment=run.moment, loss=run.loss), run)
-            for case, struck in results
-            for run in struck.runs
-        ]
-        harmless = self._harmless(runs)
+            self._tried = list(zip(cases, found, strict=False))
+            untried = len(cases) - len(found)
+        results = _without_wrong_guesses(self._tried)
+        runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
+        decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
+        harmful = {case.actions for case, _ in decisive}
+        harmless = self._harmless([x for x in runs if x[0].steps[0].action not in harmful])
         roles = roles_of(self.instance.spec) if self.instance.spec else {}
         omissions = [*_doubts(results, runs), *_unstruck(results, runs, roles)]
         omissions += OmissionKind.HALF_STEP.each(harmless)
-        if len(found) < len(cases):
-            late = f"faults within {len(cases) - len(found):,} more steps, for lack of time"
+        if untried:
+            late = f"faults within {untried:,} more steps, for lack of time"
             omissions.append(OmissionKind.STOPPED.of(late))
         group = None
-        if failed := [pair for pair in runs if _has_failed(*pair, harmless)]:
+        if failed := decisive or [pair for pair in runs if _has_failed(*pair, harmless)]:
             case, run = min(failed, key=lambda pair: _plainness(pair[0]))
             if not states.has_shortest_ways:
                 case = self._shortened(case, partial(self._fails_alike, run))
@@ -148,7 +152,36 @@ class CrashTester(CaseRunner):
         )
         return coverage, group
 
-    def _trials(self, cases: Sequence[OverlapCase]) -> Iterator[tuple[float, Likeness, _Trial]]:
+    def _sample(self, states: SampledStates, most: int, seed: int) -> list[OverlapCase]:
+        steps = -(-most // 3)
+        sampler = OverlapSampler(states, seed, concurrent=self._concurrent)
+        cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
+        if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
+            cases += sampler.cancellations(steps)
+        return cases
+
+    def _strike_by_rank(self, most: int, workers: int, deadline: Deadline) -> int:
+        """Run `most` trials in all, up to a decisive one. Return the number that time has cut off.
+
+        The order changes only between rounds, so it does not depend on the number of workers.
+        """
+
+        def ends_round(struck: _StruckStep) -> bool:
+            return struck.is_sign or bool(struck.decisive)
+
+        while trials := self._waiting[: most - len(self._tried)]:
+            if self._tried and deadline.is_over:
+                return len(trials)
+            found = self._each(self._struck_at, trials, workers, deadline, ends_round)
+            self._tried += zip((case for case, _ in trials), found, strict=False)
+            del self._waiting[: len(found)]
+            if found[-1].decisive:
+                break
+            if found[-1].is_sign:
+                self._waiting = related_first(trials[len(found) - 1], self._waiting)
+        return 0
+
+    def _trials(self, cases: Sequence[OverlapCase]) -> Iterator[tuple[float, Likeness, CrashTrial]]:
         """Each case with each group of moments, for `ranked`."""
         for case in cases:
             step = self._paths.lane(case.states[-1], case.steps[:1])[0]
@@ -194,7 +227,7 @@ class CrashTester(CaseRunner):
         callees = next(saved, frozenset[str]())
         (struck,) = self._each(self._struck, [case], 1, NO_DEADLINE)
         own = (run for run in struck.runs if run.callees <= callees)
-        runs = [(replace(case, moment=run.moment, loss=run.loss), run) for run in own]
+        runs = [(run.placed(case), run) for run in own]
         harmless = self._harmless(runs)
         return next((moved for moved, run in runs if _has_failed(moved, run, harmless)), None)
 
@@ -235,21 +268,27 @@ class CrashTester(CaseRunner):
         found = self._ran(case, probe)
         return self._ran(case, probe) if has_hosts else found
 
-    def _struck_at(self, trial: _Trial) -> _StruckStep:
+    def _struck_at(self, trial: CrashTrial) -> _StruckStep:
         case, places = trial
         struck = self._struck(case, places.among)
-        return struck._replace(is_decisive=self._is_decisive(case, struck))
+        failed = [run for run in struck.runs if _has_failed(case, run, ())]
+        if case.lanes[1:] or struck.node.is_holder:
+            return struck
+        followed = {earlier.actions for earlier, found in self._tried if found.is_sign}
+        return struck._replace(
+            decisive=[run for run in failed if not run.callees and self._does_harm(run)],
+            is_sign=case.actions not in followed and any(run.half is not None for run in failed),
+        )
 
-    def _is_decisive(self, case: OverlapCase, struck: _StruckStep) -> bool:
-        """True for a failure that no other case can show to be harmless, or a wrong guess."""
-        failed = [run for run in struck.runs if _has_failed(case, run, ()) and not run.callees]
-        if not failed or case.lanes[1:] or struck.node.is_holder:
-            return False
-        if any(run.half is None for run in failed):
+    def _does_harm(self, failed: _FaultRun) -> bool:
+        """False for a harmless half step. To find that out is a search, once for each state."""
+        if failed.half is None:
             return True
-        if case.actions not in self._harmless_so_far:  # To find that out is a search.
-            self._harmless_so_far.update(self._harmless([(case, run) for run in failed]))
-        return case.actions not in self._harmless_so_far
+        if (state := failed.half.events[-1]) not in self._harmless_so_far:
+            if self._judge.are_harmful([failed.half]):
+                return True
+            self._harmless_so_far.append(state)
+        return False
 
     def _struck(
         self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list

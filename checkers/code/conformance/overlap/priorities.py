@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from .....harness.event_loop.moments import REQUESTS
 from .....harness.event_loop.resources import Moment
-from .cases import IN_TURN
+from .cases import IN_TURN, OverlapCase
 from .probes import StepMoment, with_commits
 from .states import SampledStep, call_of
 
@@ -22,6 +22,8 @@ T = TypeVar("T")
 
 _REPEATS = 0.25, 1.0, 4.0
 """The rise of a rank for each earlier trial that is roughly, closely and exactly alike."""
+_RELATED = 4
+"""The trials that follow half a step in its own state, and again in other states."""
 Likeness = tuple[Hashable, Hashable, Hashable]
 
 
@@ -57,6 +59,24 @@ class CrashPlaces(IntEnum):
             return CrashPlaces.REQUESTS if moment.is_at_server else CrashPlaces.LINES
 
         return [moment for moment in with_commits(_distinct(moments)) if group(moment) is self]
+
+
+CrashTrial = tuple[OverlapCase, CrashPlaces]
+
+
+def related_first(sign: CrashTrial, trials: Sequence[CrashTrial]) -> list[CrashTrial]:
+    """The trials, led by a few of the same action as the `sign`, which has left half a step.
+
+    That half was harmless, but with other arguments or in another state it may not be.
+    """
+    struck, places = sign
+    here = list[int]()
+    elsewhere = list[int]()
+    for at, (case, group) in enumerate(trials):
+        if (case.actions, case.fault, group) == (struck.actions, struck.fault, places):
+            (here if case.labels == struck.labels else elsewhere).append(at)
+    order = dict.fromkeys([*here[:_RELATED], *elsewhere[:_RELATED], *range(len(trials))])
+    return [trials[at] for at in order]
 
 
 def _distinct(moments: Sequence[StepMoment]) -> list[StepMoment]:
