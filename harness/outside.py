@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import Enum
 
-from ..support.omissions import Omission, OmissionKind
+from ..support.omissions import BaseKind, Omission, OmissionKind
 from ..support.stalls import Stack, WorkerStalled, hearing_of_stalls
 from .user_errors import is_own, is_quorates, place
 
@@ -48,7 +48,7 @@ class OutsideRecord:
 
     def __init__(self) -> None:
         self._table = mmap.mmap(-1, _SLOTS * _SLOT)
-        self._omitted: set[tuple[OmissionKind, str]] = set()
+        self._omitted: set[tuple[BaseKind, str]] = set()
         self.watched: set[str] = set()
         """The calls of sessions in which this process has looked for real connections."""
         self.servers: set[str] = set()
@@ -58,7 +58,7 @@ class OutsideRecord:
         """Add a note, unless it is there or the table is full."""
         self._add(contact.value + where)
 
-    def omit(self, kind: OmissionKind, subject: str) -> None:
+    def omit(self, kind: BaseKind, subject: str) -> None:
         """Add what a server's session has named. No kind can fill the table."""
         if (kind, subject) not in self._omitted:
             self._omitted.add((kind, subject))

@@ -1,6 +1,6 @@
 """Omissions: the things that a result does not cover, as data."""
 
-from .kinds import INTERRUPTION, Omission, OmissionKind
+from .kinds import INTERRUPTION, OmissionKind
 from .lists import (
     as_limits,
     collected,
@@ -12,10 +12,12 @@ from .lists import (
     sentences,
     within,
 )
+from .omission import BaseKind, Omission
 from .places import CodeLine, SourceLine
 
 __all__ = [
     "INTERRUPTION",
+    "BaseKind",
     "CodeLine",
     "Omission",
     "OmissionKind",

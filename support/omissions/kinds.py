@@ -1,16 +1,13 @@
-"""An omission, and the table of its kinds."""
+"""The table of the kinds of omission."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass, field
-from enum import Enum, unique
+from enum import unique
 
-from .places import SourceLine
+from .omission import BaseKind
 
 _LIMIT = False
 _DOUBT = True
-_SHORT = 45  # characters
 _EXPLORE = "let `quorate check --engine explore` run to its end"
 _LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a higher --time-limit"
 _SCHEDULE = "use `Control.SCHEDULED` for code in Python, or run a separate program as free nodes"
@@ -22,7 +19,7 @@ _FAKE = "put a fake in the place of what the code waits for, or test it with `qu
 
 
 @unique
-class OmissionKind(Enum):
+class OmissionKind(BaseKind):
     """The kinds of omission: limit or doubt, the words around the subject, and the remedy.
 
     A limit was chosen by the user, as a bound or a sample of schedules is. A doubt is something
@@ -760,61 +757,6 @@ class OmissionKind(Enum):
     """The exported module has a number that is too large for TLC."""
     HIDDEN_FLAW = _DOUBT, "the exported bounds may hide the flaw", "export that instance"
     """The flaw is known to show in another instance, and the exported bounds may hide it."""
-
-    def __init__(self, is_doubt: bool, template: str, remedy: str) -> None:
-        if not remedy:
-            raise ValueError(f"the omission {template!r} needs a remedy")
-        self.is_doubt = is_doubt
-        self.template = template
-        self.remedy = remedy
-
-    def of(self, subject: str = "", detail: str = "", place: SourceLine | None = None) -> Omission:
-        """An omission of this kind."""
-        return Omission(self, self.is_doubt, subject, detail, place)
-
-    def each(self, subjects: Iterable[str]) -> list[Omission]:
-        """An omission of this kind for each subject."""
-        return [self.of(subject) for subject in subjects]
-
-    def listing(self, things: Iterable[str]) -> Omission:
-        """One omission of this kind whose subject names each of some things once."""
-        parts = tuple(dict.fromkeys(things))
-        return Omission(self, self.is_doubt, ", ".join(parts), parts=parts)
-
-
-@dataclass(frozen=True)
-class Omission:
-    """One thing that a result does not cover.
-
-    `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
-    files. In a result of several runs, `scope` names those that it is true of. If the subject is a
-    list, `parts` has its items.
-    """
-
-    kind: OmissionKind
-    is_doubt: bool
-    subject: str = ""
-    detail: str = ""
-    place: SourceLine | None = None
-    scope: str = ""
-    parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
-
-    @property
-    def remedy(self) -> str:
-        """The step that would close it."""
-        return self.kind.remedy
-
-    def __str__(self) -> str:
-        parts = self.scope, self.kind.template.format(self.subject), self.detail
-        return ": ".join(filter(None, parts))
-
-    @property
-    def brief(self) -> str:
-        """Its text, without a long list or detail."""
-        lead = self.kind.template.removesuffix(" than {}").partition(": ")[0]
-        return (
-            str(self) if len(str(self)) <= _SHORT else lead.format(self.subject.partition(": ")[0])
-        )
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
-from .kinds import Omission, OmissionKind
+from .kinds import OmissionKind
+from .omission import Omission
 
 TURNING_FAILURES = frozenset(
     {

@@ -20,7 +20,7 @@ from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind
 from ....support.limits import NO_DEADLINE, Deadline, Limit
-from ....support.omissions import INTERRUPTION, Omission, OmissionKind
+from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind
 from ....support.processes import ProcessDied
 from ....support.stalls import WorkerStalled
 from ....traces.trace import Outcome, Setting, stored
@@ -489,7 +489,7 @@ class _Campaign:
         notes = [note for found in every for note in (*found.omissions, *found.nodes)]
         striking = {action for found in every for action in found.striking}
         faults = sum(found.crashes + found.cancellations for found in every)
-        met = {  # in another instance
+        met: dict[BaseKind, set[str]] = {  # in another instance
             OmissionKind.UNPLACED_CRASH: striking,
             OmissionKind.UNCRASHED_HOST: striking,
             OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},

@@ -38,7 +38,7 @@ from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChoose
 from ....harness.event_loop.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
-from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
 from ....support.stalls import OVERTIME, WorkerStalled
@@ -652,7 +652,7 @@ class _ScheduleSearch:
 
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
         """The runs that could not be judged, and the faults that never struck."""
-        kinds = Counter[OmissionKind]()
+        kinds = Counter[BaseKind]()
         for omission, runs in (+self.tally.omissions).items():
             kinds[omission.kind] += 1
             if kinds[omission.kind] <= _EXAMPLES:

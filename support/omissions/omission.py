@@ -1,0 +1,70 @@
+"""One thing that a result does not cover."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from enum import Enum
+
+from .places import SourceLine
+
+_SHORT = 45  # characters
+
+
+class BaseKind(Enum):
+    """The methods of `OmissionKind`, which has all members."""
+
+    def __init__(self, is_doubt: bool, template: str, remedy: str) -> None:
+        if not remedy:
+            raise ValueError(f"the omission {template!r} needs a remedy")
+        self.is_doubt = is_doubt
+        self.template = template
+        self.remedy = remedy
+
+    def of(self, subject: str = "", detail: str = "", place: SourceLine | None = None) -> Omission:
+        """An omission of this kind."""
+        return Omission(self, self.is_doubt, subject, detail, place)
+
+    def each(self, subjects: Iterable[str]) -> list[Omission]:
+        """An omission of this kind for each subject."""
+        return [self.of(subject) for subject in subjects]
+
+    def listing(self, things: Iterable[str]) -> Omission:
+        """One omission of this kind whose subject names each of some things once."""
+        parts = tuple(dict.fromkeys(things))
+        return Omission(self, self.is_doubt, ", ".join(parts), parts=parts)
+
+
+@dataclass(frozen=True)
+class Omission:
+    """One thing that a result does not cover.
+
+    `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
+    files. In a result of several runs, `scope` names those that it is true of. If the subject is a
+    list, `parts` has its items.
+    """
+
+    kind: BaseKind
+    is_doubt: bool
+    subject: str = ""
+    detail: str = ""
+    place: SourceLine | None = None
+    scope: str = ""
+    parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
+
+    @property
+    def remedy(self) -> str:
+        """The step that would close it."""
+        return self.kind.remedy
+
+    def __str__(self) -> str:
+        parts = self.scope, self.kind.template.format(self.subject), self.detail
+        return ": ".join(filter(None, parts))
+
+    @property
+    def brief(self) -> str:
+        """Its text, without a long list or detail."""
+        lead = self.kind.template.removesuffix(" than {}").partition(": ")[0]
+        return (
+            str(self) if len(str(self)) <= _SHORT else lead.format(self.subject.partition(": ")[0])
+        )
