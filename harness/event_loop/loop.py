@@ -76,7 +76,7 @@ class _Idler:
     """A call of `SimulatedLoop.idle`. `limit` is set once its task has waited for long."""
 
     future: asyncio.Future[None]
-    task: asyncio.Task[Any] | None
+    task: asyncio.Future[Any] | None
     began: float
     limit: float = 0.0
 
@@ -263,7 +263,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 if not gc.collect(1):  # a finalizer may yet release something
                     raise
 
-    def idle(self, task: asyncio.Task[Any] | None = None) -> asyncio.Future[None]:
+    def idle(self, task: asyncio.Future[Any] | None = None) -> asyncio.Future[None]:
         """A future that is done once only a timer can change anything, or the loop only spins.
 
         With a task, timers fire until it is done, or has waited longer than `PATIENCE`.

@@ -8,6 +8,7 @@ all, since they come and go with caches.
 from __future__ import annotations
 
 import asyncio
+import heapq
 import sys
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterator
@@ -19,7 +20,7 @@ from .frames import Line, await_stack, is_database_frame, program_frames
 from .hosts import detach, host_of, task_of
 from .loop import SimulatedLoop
 from .resources import Moment, Point, PointKind
-from .scheduler import TaskGroup
+from .scheduler import NEVER, TaskGroup
 from .servers.connections import RoundTrip, ServerConnection
 from .threads import ScheduledThread, wait
 
@@ -139,6 +140,19 @@ class StepMoments:
         """Let a round trip go on that `preempt` or `hold` has kept."""
         while self._kept:
             self._kept.pop().gate.held = False
+
+    def stop_timers(self) -> Callable[[], None]:
+        """Stop the step's timers, such as a driver's time-out. The result lets them run on."""
+        scheduler = self._loop.scheduler
+        left = [(timer, timer.when() - scheduler.now) for timer in list[Any](self._new_timers())]
+
+        def run_after(pause: float) -> None:
+            for timer, seconds in left:
+                timer._when = scheduler.now + pause + seconds
+            heapq.heapify(self._loop._scheduled)
+
+        run_after(2 * NEVER)
+        return lambda: run_after(0)
 
     async def alternate(self, most: int) -> None:
         """After `end`, let so many round trips pass one at a time, in the order of their coming."""

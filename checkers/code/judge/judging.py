@@ -79,6 +79,16 @@ class Judge:
         known = self._spec.results(self._spec.starts(history), label)
         return any(not result_differences(other, result) for other in known)
 
+    def sways(self, history: History, step: Label, other: Label) -> bool:
+        """True if a step changes the result of another, at the end of a history's path."""
+        spec = self._spec
+
+        def results(state: State) -> list[object]:
+            return [outcome.result for outcome in spec.outcomes(state, other)]
+
+        starts = spec.starts(history) if self.returns(other.action) else ()
+        return any(results(x) != results(end) for x in starts for end in spec.ends(x, [step]))
+
     def judge(self, history: History) -> Judgement:
         """Decide if some order of the spec's steps gives the history's answers and observations.
 

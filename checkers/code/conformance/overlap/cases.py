@@ -25,6 +25,8 @@ from .....traces.trace import Trace
 Lanes = tuple[tuple[Label, ...], ...]
 IN_TURN = "requests in turn"
 """The resource of a moment before a request, from which on the steps take turns at the server."""
+PAUSED = "paused requests"
+"""The resource of a moment before a request, at which a step stays throughout a time-out."""
 
 
 class OverlappingStep(NamedTuple):
@@ -94,8 +96,8 @@ class OverlapCase:
     @property
     def meeting(self) -> Moment:
         """The moment of the first step at which the others begin."""
-        is_in_turn = self.moment.resource == IN_TURN
-        return Moment(REQUESTS, self.moment.number) if is_in_turn else self.moment
+        is_at_request = self.moment.resource in (IN_TURN, PAUSED)
+        return Moment(REQUESTS, self.moment.number) if is_at_request else self.moment
 
     @property
     def is_of_restart(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from functools import partial
@@ -36,7 +36,7 @@ from .....traces.differences import state_differences
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from ...judge import Judgement
-from .cases import IN_TURN, OverlapCase, OverlappingStep, orders
+from .cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from .contention import facts_of, remedy
 from .runner import (
     ClosestOrder,
@@ -68,6 +68,10 @@ class LaneRun:
         self._judge = self.subjects.judge
         self.history = replace(self._paths.history(self.case), strict=self.case.strict)
         self._errors: dict[int, Exception] = {}
+        self._time_out: asyncio.Future[None] | None = None
+        """If the first step pauses, the end of the step that lets the time pass."""
+        self._is_void = False
+        """True if a pause has led to something of which the spec does not speak."""
         self.is_interrupted = False
         """True if a step has begun while another was at work."""
 
@@ -117,7 +121,7 @@ class LaneRun:
                 moments.end()
                 starts.pop(0)()
                 if moments.stop is not None:
-                    driver.spawn(self._overtake(moments, tasks[1:]), "the gate")
+                    driver.spawn(self._gate(moments, tasks[1:]), "the gate")
 
         async def lane(number: int, steps: list[OverlappingStep]) -> None:
             if starts:
@@ -127,6 +131,8 @@ class LaneRun:
             for step in steps:
                 may_be_dropped = case.is_of_restart and number > 0
                 await self._in_lane(step, may_be_dropped=may_be_dropped, is_last=step is steps[-1])
+                if self._time_out is not None and not self._time_out.done():
+                    self._time_out.set_result(None)
 
         moments = StepMoments(driver.loop, start_others)
         tasks: list[asyncio.Task[Any]] = []
@@ -146,20 +152,48 @@ class LaneRun:
         driver.loop.scheduler.fault_free = True
         driver.loop.find_unretrieved()
         await driver.settle()
-        await self._conclude(is_done=all(task.done() for task in tasks))
+        if self._is_void or (self._time_out is not None and self._errors):
+            self.is_interrupted = False
+            driver.loop.scheduler.is_trivial = True
+        else:
+            await self._conclude(is_done=all(task.done() for task in tasks))
         return tasks
 
-    async def _overtake(self, moments: StepMoments, others: list[asyncio.Task[Any]]) -> None:
-        """Keep the first step at its round trip until the others end or block, or take turns."""
-        loop = self.driver.loop
+    def _gate(
+        self, moments: StepMoments, others: list[asyncio.Task[Any]]
+    ) -> Coroutine[Any, Any, None]:
+        """The work that decides when the first step goes on from its round trip."""
         if self.case.moment.resource == IN_TURN:
-            await moments.alternate(_TURNS)
-            return
+            return moments.alternate(_TURNS)
+        if self.case.moment.resource == PAUSED:
+            self._time_out = self.driver.loop.create_future()
+            return self._pause(moments, others, moments.stop_timers())
+        return self._overtake(moments, others)
+
+    async def _overtake(self, moments: StepMoments, others: list[asyncio.Task[Any]]) -> None:
+        """Keep the first step at its round trip until the others end or block."""
+        loop = self.driver.loop
         limit = loop.scheduler.now + DELAY
         await loop.idle()
         while not all(task.done() for task in others) and await self.driver.next_timer(limit):
             pass
         moments.let_go()
+
+    async def _pause(
+        self, moments: StepMoments, others: list[asyncio.Task[Any]], run_timers: Callable[[], None]
+    ) -> None:
+        """Keep the first step while a time-out passes and a further step takes over.
+
+        No lock keeps a step atomic against the clock. So the run counts only if the others have
+        committed something and ended.
+        """
+        loop = self.driver.loop
+        logged = len(loop.servers.log)
+        await loop.idle(self._time_out)
+        await self._overtake(moments, others)
+        run_timers()
+        has_commit = any(x.trip and x.trip.request.commits for x in loop.servers.log[logged:])
+        self._is_void |= not (has_commit and all(task.done() for task in others))
 
     async def _in_lane(self, step: OverlappingStep, *, may_be_dropped: bool, is_last: bool) -> None:
         driver = self.driver
@@ -170,6 +204,9 @@ class LaneRun:
         try:
             answer = await self._call(Call(step.label, may_be_dropped=may_be_dropped), take)
         except Exception as error:
+            if self._time_out is not None and not isinstance(error, NondeterministicStep):
+                self._is_void = True  # A server, a pool or a lock may rightly give up by now.
+                return
             self._advise(error, remedy(log[logged:]))
             raise
         if (trips := log[logged:]) and number not in self._errors:
@@ -183,7 +220,8 @@ class LaneRun:
             self.history.add(answer)
             return
         self.history.add(replace(answer, is_final=False))
-        if not is_last and driver.has("quiet"):
+        # A time-out that could count as later than the takeover would explain any lost lease.
+        if not is_last and (driver.has("quiet") or self._time_out is not None):
             await driver.settle()
             self.history.add(answer)
 

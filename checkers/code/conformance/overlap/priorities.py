@@ -1,6 +1,6 @@
 """Orders the trials of code on a real server, where the time allows only a few hundred runs.
 
-Each trial has a rank, a product of factors from 1 upwards. The lowest goes first. A trial that is
+Each trial has a rank, a product of factors. The lowest goes first. A trial that is
 like earlier ones has its rank raised, so that no kind of trial takes all the time.
 """
 
@@ -25,6 +25,8 @@ _REPEATS = 0.25, 1.0, 4.0
 _RELATED = 4
 """The trials that follow half a step in its own state, and again in other states."""
 Likeness = tuple[Hashable, Hashable, Hashable]
+LIVE_READER = 0.55
+"""The factor for each sign that a step matters, although it changes no variable of the spec."""
 
 
 def ranked(trials: Iterable[tuple[float, Likeness, T]]) -> list[T]:
@@ -97,7 +99,7 @@ def pair_rank(first: SampledStep, second: SampledStep, *, interfere: bool) -> fl
     rank = step_rank(len(first.changes)) * step_rank(len(second.changes))
     if call_of(first.label) == call_of(second.label):
         return rank
-    if interfere:
+    if interfere or first.label.action == second.label.action:
         return rank * 1.2
     if first.changes and set(first.changes).isdisjoint(second.changes):
         rank *= 2
@@ -107,16 +109,21 @@ def pair_rank(first: SampledStep, second: SampledStep, *, interfere: bool) -> fl
 def meeting_ranks(moments: Sequence[StepMoment]) -> Iterator[tuple[float, StepMoment]]:
     """The moments at which a second step may begin, each with its factor.
 
-    The best lie between two requests. Before the first request, nothing has been read yet, but from
-    there two steps can go through the same statements side by side.
+    The best lie before a commit: all is read and locked, and nothing shows yet. Before the first
+    request, nothing has been read, but from there two steps can go through theirs side by side.
     """
     has_requests = any(moment.is_at_server for moment in moments)
-    for moment in _distinct(moments):
-        if moment.at.resource == REQUESTS:
-            is_first = moment.at.number == 1
-            yield 8 if is_first else 1, moment
-            yield 1 if is_first else 6, moment._replace(at=Moment(IN_TURN, moment.at.number))
+    other_gap = 2.5 if any(moment.is_at_commit for moment in moments) else 1.5
+    has_gaps = sum(moment.at.resource == REQUESTS for moment in moments) > 1
+    for moment in with_commits(_distinct(moments)):
+        in_turn = moment._replace(at=Moment(IN_TURN, moment.at.number))
+        if moment.at == Moment(REQUESTS, 1):
+            yield 8, moment
+            yield 1.5 if has_gaps else 3, in_turn
+        elif moment.at.resource == REQUESTS:
+            yield 1 if moment.is_at_commit else other_gap, moment
+            yield 6, in_turn
         elif moment.is_at_server or not has_requests:
-            yield 3, moment
+            yield 4 if has_requests else 3, moment
         else:
             yield 12, moment

@@ -11,6 +11,7 @@ from random import Random
 from typing import Any, Literal, TypeVar
 
 from .....harness.adapter import is_trusted
+from .....harness.event_loop.moments import REQUESTS
 from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.scheduler import AbortReason
 from .....harness.event_loop.sessions import SessionDriver
@@ -29,9 +30,9 @@ from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
-from .cases import OverlapCase, OverlappingStep, client, orders
+from .cases import PAUSED, OverlapCase, OverlappingStep, client, orders
 from .lanes import DELAY, LaneRun
-from .priorities import Likeness, meeting_ranks, ranked, step_rank
+from .priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from .probes import StepMoment
 from .probing import StepProber, awaits_of, is_gated
 from .runner import CaseRunner
@@ -191,14 +192,15 @@ class OverlapTester(CaseRunner):
 
         Only some first steps are probed. The others take the moments of a step of their kind.
         """
-        pairs = sampler.ranked_pairs(most)
-        search.pairs = [case for _, case in pairs]
+        pairs = sampler.ranked_pairs(most, self._sways)
+        takeovers = sampler.takeovers(1 + most // 8)
+        search.pairs = [case for _, case in (*pairs, *takeovers)]
         search.deadline = Deadline(seconds)
         aiming = Deadline(seconds * 7 / 8)
         steps = {(case.states[-1], case.steps[0]): case for case in search.pairs}
         kinds = ((case.kinds[0], case) for case in steps.values())
         probed = spread(kinds, Random(search.options["seed"]))
-        del probed[max(most // 8, len({case.kinds[0] for case in probed})) :]
+        del probed[max(most // 16, len({case.kinds[0] for case in probed})) :]
         found = self._all(search, self._first_moments, probed, Deadline(seconds / 4))
         search.leave_out(probed, found)
         known: dict[Hashable, Sequence[StepMoment]] = {}
@@ -206,13 +208,17 @@ class OverlapTester(CaseRunner):
             known[case.states[-1], case.steps[0]] = moments or ()
             known[case.kinds[0]] = max(known.get(case.kinds[0], ()), moments or (), key=len)
         trials = list[tuple[float, Likeness, OverlapCase]]()
-        for rank, case in pairs:
-            of_kind = () if case.is_of_restart else known.get(case.kinds[0], ())
-            own = known.get((case.states[-1], case.steps[0]), of_kind)
-            trials += self._trials(rank, case, own)
+        for cases, trials_of in ((pairs, self._trials), (takeovers, self._pauses)):
+            for rank, case in cases:
+                of_kind = () if case.is_of_restart else known.get(case.kinds[0], ())
+                own = known.get((case.states[-1], case.steps[0]), of_kind)
+                trials += trials_of(rank, case, own)
         aimed = ranked(trials)[:most]
         results = self._all(search, self._judged, aimed, aiming, _is_race)
         return self._failures(search, aimed, results)
+
+    def _sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
+        return self._judge.sways(self._paths.history(case), step, other)
 
     def _trials(
         self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
@@ -222,14 +228,27 @@ class OverlapTester(CaseRunner):
         (first,) = self._paths.lane(case.states[-1], case.steps[:1])
         if not first.changes and any(moment.is_at_commit for moment in moments):
             # It writes what the spec does not have, such as a cache. Only it can show the damage.
-            rank *= step_rank(1) / step_rank(0)
+            rank *= LIVE_READER
             again = *case.steps, first.label
             if len(self._paths.taken(case.states[-1], again)) == len(again):
                 case = replace(case, then=(first.label,))
+        is_twice = case.lanes[0] == case.lanes[1]
         for factor, moment in meeting_ranks(self._open_moments(case, moments)):
-            place = moment.at.resource, moment.awaits, case.steps[-1].action
+            place = moment.at.resource, moment.awaits, case.steps[-1].action, is_twice
             trial = replace(case, moment=moment.at, is_shown=moment.is_shown)
             yield rank * factor, (place, path, case.kinds), trial
+
+    def _pauses(
+        self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
+    ) -> Iterator[tuple[float, Likeness, OverlapCase]]:
+        """A takeover between two requests, first before the last two: a write and its commit."""
+        if not any(moment.is_at_commit for moment in moments):
+            return
+        gaps = [x for x in self._open_moments(case, moments) if x.at.resource == REQUESTS][1:]
+        for moment in gaps:
+            factor = 1 if moment in gaps[-2:] else 3
+            trial = replace(case, moment=Moment(PAUSED, moment.at.number))
+            yield rank * factor, ((PAUSED, moment.awaits), case.actions, case.kinds), trial
 
     def _open_moments(self, case: OverlapCase, moments: Iterable[StepMoment]) -> list[StepMoment]:
         """The moments of the first step at which the second can begin."""

@@ -7,11 +7,11 @@ do something come first.
 
 from __future__ import annotations
 
-from collections.abc import Container, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
-from itertools import islice, zip_longest
-from operator import attrgetter, ne
+from functools import cache, cached_property
+from itertools import islice, permutations, product, zip_longest
+from operator import ne
 from random import Random
 from typing import NamedTuple, TypeVar
 
@@ -19,20 +19,23 @@ from .....harness.event_loop.schedule import CANCEL, CRASH
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.lockstep.torn_steps import holds_message
 from .....language.ir.nodes import Kind
-from .....language.values.core import Node
+from .....language.values.core import Node, Value
 from .....language.values.labels import Label
 from .....traces.display.events import SYSTEM, message_of
 from .....traces.formatting import show
 from .cases import Lanes, OverlapCase, client
-from .priorities import pair_rank, ranked
+from .priorities import LIVE_READER, pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread
 
 T = TypeVar("T")
+Sways = Callable[[OverlapCase, Label, Label], bool]
+"""Tells if, in the state of a case, one step changes the result of another."""
 
 _PAIRS = 100_000  # that are looked at
 _RANKED = 30_000  # and if only few can run
+_ASKED = 1500  # of those, whose results are computed
 _WIDTH = 40  # steps out of one state that are paired
-_DEPENDENT = 200  # states in which steps are paired for a crash
+_DEPENDENT = 200  # states in which steps are paired for a crash or a takeover
 _OF_A_KIND = 6  # lone steps
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 _STARTS = Kind.RESTART, Kind.CRASH
@@ -55,6 +58,8 @@ class OverlapSampler:
         self._states = states
         self._chance = Random(seed)
         self._concurrent = concurrent
+        self._numbers: dict[Hashable, int] = {}
+        self._crowded = cache(self._crowded_variables)
 
     def _some(self, items: Iterable[T], most: int = _WIDTH) -> list[T]:
         found = list(items)
@@ -110,19 +115,56 @@ class OverlapSampler:
         for some in zip_longest(*[first] * 5, *[second] * 2, third):
             yield from (self._followed(x) for x in some if x and x.kinds[0] not in without)
 
-    def ranked_pairs(self, most: int) -> list[tuple[float, OverlapCase]]:
+    def ranked_pairs(self, most: int, sways: Sways) -> list[tuple[float, OverlapCase]]:
         """The most promising pairs, each with its factor: see `priorities`."""
-        choices = sorted((x for _, x in islice(self._pairs(), _RANKED)), key=attrgetter("state"))
-        kinds = (((choice.kinds, _shared_arguments(choice.lanes)), choice) for choice in choices)
+        choices = sorted((x for _, x in islice(self._pairs(), _RANKED)), key=self._crowded_first)
+        kinds = (((x.kinds, _shared_arguments(x.lanes)), x) for x in choices)
         trials = []
-        for choice in spread(kinds, self._chance)[: _RANKED // 4]:
+        for at, choice in enumerate(spread(kinds, self._chance)[: _RANKED // 4]):
             actions = tuple(label.action for lane in choice.lanes for label in lane)
-            rank = self._rank(choice)
-            likeness = actions, choice.kinds, _shared_arguments(choice.lanes)
+            has_live_reader = at < _ASKED and self._has_live_reader(choice, sways)
+            rank = self._rank(choice, has_live_reader=has_live_reader)
+            is_twice = choice.lanes[0] == choice.lanes[1]
+            likeness = (actions, is_twice), choice.kinds, _shared_arguments(choice.lanes)
             trials.append((rank, likeness, (rank, choice)))
         return [(rank, self._followed(choice)) for rank, choice in ranked(trials)[:most]]
 
-    def _rank(self, choice: _Choice) -> float:
+    def takeovers(self, most: int) -> list[tuple[float, OverlapCase]]:
+        """Cases of a step that loses its right to a time-out and a further step, with factors."""
+        found = spread(islice(self._takeovers(), _RANKED), self._chance)
+        return [(rank, self._followed(choice)) for rank, choice in found[:most]]
+
+    def _takeovers(self) -> Iterator[tuple[Hashable, tuple[float, _Choice]]]:
+        states = self._states
+        for state in (*states.starts[:_WIDTH], *self._some(states.starts[_WIDTH:], _DEPENDENT)):
+            ticks = self._some(x for x in states.steps(state, Kind.TIMEOUT).values() if x.changes)
+            ways = [(x, y) for x in ticks for y in self._affected(state, x) if y.changes]
+            firsts = self._some(_of_nodes(states.firsts(state)))
+            for first, (tick, taker) in product(firsts, self._some(ways)):
+                if self._is_ousted(first, taker):
+                    lanes = (first.label,), (tick.label, taker.label)
+                    kind = tick.label.action, taker.label.action, taker.changes
+                    choice = _Choice(state, lanes, kinds=self._numbered(state, first, kind))
+                    rank = pair_rank(first, taker, interfere=True)
+                    yield (choice.kinds, _shared_arguments(lanes)), (rank, choice)
+
+    def _is_ousted(self, first: SampledStep, taker: SampledStep) -> bool:
+        """True if a step has nothing left to do after another.
+
+        Any other step may rightly store a deadline that it has computed before its pause.
+        """
+        if first.label.kind is Kind.TIMEOUT:
+            return False
+        late = self._states.step(taker.target, first.label)
+        are_rivals = len({first.node, taker.node, SYSTEM}) == 3  # A renewal changes no variable.
+        return late is None or (not late.changes and (bool(first.changes) or are_rivals))
+
+    def _numbered(self, state: int, first: SampledStep, others: Hashable) -> tuple[int, ...]:
+        """The `kinds` of a case."""
+        own = self._kind(state, first)
+        return tuple(self._numbers.setdefault(x, len(self._numbers)) for x in (own, (own, others)))
+
+    def _rank(self, choice: _Choice, *, has_live_reader: bool) -> float:
         states = self._states
         (label,), (other, *more) = choice.lanes
         first = states.step(choice.state, label)
@@ -135,18 +177,39 @@ class OverlapSampler:
         if early and late and swapped and not more:
             interfere = (early.changes, first.changes) != (late.changes, swapped.changes)
             interfere |= states.values(late.target) != states.values(swapped.target)
-        return pair_rank(first, second, interfere=interfere) * (1 if early else 2)
+        rank = pair_rank(first, second, interfere=interfere or has_live_reader)
+        if has_live_reader and not (first.changes and second.changes):
+            rank *= LIVE_READER
+        return rank * (1 if early else 2) * (4 if more else 1)
+
+    def _has_live_reader(self, choice: _Choice, sways: Sways) -> bool:
+        """True if one step of a pair changes nothing, and the other changes its answer."""
+        steps = (self._states.step(choice.state, lane[0]) for lane in choice.lanes)
+        return any(
+            sways(self._case(choice), writer.label, reader.label)
+            for reader, writer in permutations(filter(None, steps), 2)
+            if writer.changes and not reader.changes
+        )
+
+    def _crowded_first(self, choice: _Choice) -> tuple[bool, int]:
+        """A key for sorting. Where a step has several rows before it, it can take a wrong one."""
+        first = self._states.step(choice.state, choice.lanes[0][0])
+        assert first is not None
+        return self._crowded(choice.state).isdisjoint(first.changes), choice.state
+
+    def _crowded_variables(self, state: int) -> set[int]:
+        """The variables with several entries that they did not have at the start."""
+        both = zip(self._states.way(state).states[0], self._states.values(state), strict=True)
+        return {at for at, (old, new) in enumerate(both) if _new_entries(old, new) > 1}
 
     def _pairs(self) -> Iterator[tuple[int, _Choice]]:
         """Pairs with their rank: 0 if their order matters, 1 if they may share a node, else 2."""
-        numbers: dict[Hashable, int] = {}
         near = self._states.starts[:_WIDTH]
         far = self._states.starts[_WIDTH:]
         for state in (*near, *self._chance.sample(far, len(far))):
             for first in self._some(self._states.firsts(state)):
-                own = self._kind(state, first)
                 for rank, kind, others in self._beside(state, first):
-                    kinds = tuple(numbers.setdefault(x, len(numbers)) for x in (own, (own, kind)))
+                    kinds = self._numbered(state, first, kind)
                     yield rank, _Choice(state, ((first.label,), others), (), kinds)
 
     def _beside(
@@ -325,12 +388,14 @@ class OverlapSampler:
                 yield crash, *islice((label for label in new if self._after(down, label)), 1)
 
     def lone_steps(self, most: int, fault: str) -> list[OverlapCase]:
-        """Cases of one step: a few of each kind."""
-        found = [
-            (self._kind(state, step), _Choice(state, ((step.label,),)))
-            for state in self._states.starts
-            for step in _of_nodes(self._states.firsts(state))
-        ]
+        """Cases of one step: a few of each kind. Those lead that would show being taken twice."""
+        found = []
+        for state in self._states.starts:
+            for step in _of_nodes(self._states.firsts(state)):
+                again = self._states.step(step.target, step.label) if step.changes else None
+                effects = sum(bool(x and x.changes) for x in (step, again))
+                found.append(((effects, self._kind(state, step)), _Choice(state, ((step.label,),))))
+        found.sort(key=lambda entry: -entry[0][0])
         most = min(most, _OF_A_KIND * len({kind for kind, _ in found}))
         return [self._case(choice, fault) for choice in spread(found, self._chance)[:most]]
 
@@ -355,6 +420,14 @@ class OverlapSampler:
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
     return [step for step in steps if step.label.kind not in BY_ENVIRONMENT]
+
+
+def _new_entries(old: Value, new: Value) -> int:
+    if isinstance(old, Mapping) and isinstance(new, Mapping):
+        return sum(key not in old or old[key] != value for key, value in new.items())
+    if isinstance(old, tuple | frozenset) and isinstance(new, tuple | frozenset):
+        return sum(entry not in old for entry in new)
+    return 0
 
 
 def _shared_arguments(lanes: Lanes) -> tuple[bool, ...]:

@@ -1,0 +1,94 @@
+"""A step pauses between two requests, while its lease runs out and a rival takes it."""
+
+import asyncio
+
+import pytest
+
+from quorate.api import conform
+from quorate.harness import Control
+from quorate.language import Node, Nodes, Spec, request, timeout
+from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.harness.servers.fixtures import database, intercepted
+
+__all__ = ["database", "intercepted"]
+
+psycopg = pytest.importorskip("psycopg")
+pytestmark = pytest.mark.usefixtures("intercepted")
+SCHEMA = "CREATE TABLE lease AS SELECT '' AS holder, '-infinity'::timestamptz AS until"
+TAKE = (
+    "UPDATE lease SET holder = %(me)s, until = now() + '1 day'"
+    " WHERE holder = %(me)s OR until <= now()"
+)
+MINE = " WHERE holder = %(me)s AND until > now()"
+CHECK = f"SELECT FROM lease{MINE}"
+END = "UPDATE lease SET until = '-infinity'"
+IMPATIENT = "SET idle_in_transaction_session_timeout = '10s'"
+
+
+class Lease(Spec):
+    clients: Nodes
+    holder: Node | None = None
+
+    @request
+    def take(self, client: Node) -> bool:
+        if self.holder is None:
+            self.holder = client
+        return self.holder == client
+
+    @request
+    def give_back(self, client: Node) -> None:
+        if self.holder == client:
+            self.holder = None
+
+    @timeout
+    def run_out(self) -> None:
+        self.holder = None
+
+
+class Session:
+    def __init__(self, url, give_back):
+        self.url = url
+        self.statements = {"take": ["SELECT now()", TAKE], "give_back": give_back}
+        self.nodes = {}
+
+    async def apply(self, label, before, after):
+        if label.action == "run_out":
+            return await asyncio.sleep(90_000)
+        client = dict(label.parameters)["client"]
+        self.nodes[client.name] = client
+        async with asyncio.timeout(5), await psycopg.AsyncConnection.connect(self.url) as db:
+            for statement in self.statements[label.action]:
+                if not (rows := (await db.execute(statement, {"me": client.name})).rowcount):
+                    break
+        return bool(rows) if label.action == "take" else None
+
+    def project(self):
+        with psycopg.connect(self.url) as db:
+            row = db.execute("SELECT holder FROM lease WHERE until > now()").fetchone()
+        return {"holder": row and self.nodes[row[0]]}
+
+    def close(self):
+        pass
+
+
+@pytest.mark.parametrize(
+    ("give_back", "status"),
+    [
+        ([CHECK, END], 1),
+        ([IMPATIENT, CHECK, END + MINE], 0),
+        *when_deep(([CHECK, END + MINE], 0), ([f"{CHECK} FOR UPDATE", END], 0)),
+    ],
+)
+def test_a_lease_is_given_back_after_it_has_run_out(database, give_back, status):
+    url = database(SCHEMA)
+
+    class Adapter:
+        control = Control.SCHEDULED
+
+        def start(self, parameters, flaws):
+            return Session(url, give_back)
+
+    options = {"stages": ["overlaps"], "schedules": by_depth(12, 80), "time_limit": 600}
+    result = conform(Lease, {"clients": 2}, against=Adapter(), workers=1, **options)
+    assert result.status == status, str(result)
+    assert ("run_out() and take(" in " ".join(str(result).split())) == bool(status)
