@@ -196,7 +196,7 @@ class OmissionKind(BaseKind):
     )
     LONG_PAUSE = (
         _LIMIT,
-        "a step that stalls for more than {} beside another, so that its lease or key expires",
+        "most ways in which a step stalls for more than {}, so that its lease or key expires",
         "let the lease lapse in a step of the spec, or use `quorate interleave`",
     )
     ABANDONED_STEP = (

@@ -17,7 +17,7 @@ SCHEMA = "CREATE TABLE shop (stock int, orders int, visits int); INSERT INTO sho
 
 @pytest.fixture
 def conform(request, database, monkeypatch, tmp_path):
-    def run(adapter, method):
+    def run(adapter, method, spec="shop_design.py"):
         for library in ("asyncpg", "sqlalchemy.ext.asyncio") if "orm" in method else ():
             pytest.importorskip(library)
         is_redis = adapter == "OnRedis"
@@ -26,7 +26,7 @@ def conform(request, database, monkeypatch, tmp_path):
         monkeypatch.setenv("SHOP_METHOD", method)
         monkeypatch.chdir(shutil.copytree(SHOP, tmp_path / "shop"))
         return api.conform(
-            "shop_design.py",
+            spec,
             against=f"shop_adapter.py:{adapter}",
             stages=["transitions", "crashes"],
             workers=1,
@@ -98,6 +98,14 @@ def test_an_answer_that_is_not_lost_or_judged_is_named(conform, adapter, method,
     found = conform(adapter, method)
     assert found.outcome == "conforms"
     assert kind in {omission.kind.name for omission in found.omissions}
+
+
+@pytest.mark.parametrize("method", ["denies_its_sale", *when_deep("sells_once")])
+def test_a_retry_that_answers_as_a_second_call_would_is_doubted(conform, method):
+    found = conform("Plain", method, "last_item.py")
+    is_doubted = "UNTRUE_ANSWER" in {doubt.kind.name for doubt in found.doubts}
+    assert found.outcome == "conforms"
+    assert is_doubted == (method == "denies_its_sale")
 
 
 def test_a_plain_divergence_has_the_statements_of_its_step(conform):

@@ -176,15 +176,14 @@ class _Trial:
             self.is_taken_twice = bool(judge.judge(twice.then(Observation(self.shown))))
 
     def _is_untrue(self, history: History) -> bool:
-        """True if the result is one of the spec's, but not even a second call would give it."""
+        """True if the result is one of the spec's, but not the one for what has happened."""
         judge = self.subjects.judge
         label = self.step.label
-        if self.result is IGNORE or not self.result:
+        if not judge.knows_result(history, label, self.result):
             return False
-        again = self._history()
-        again.add(Answer(again.add(Call(label)), self.result))
-        again.add(Observation(history.shown))
-        return judge.knows_result(history, label, self.result) and not judge.judge(again)
+        answered = self.subjects.paths.history(self.case)
+        answered.add(Answer(answered.add(Call(label)), self.result))
+        return not judge.judge(answered)
 
     def _history(self) -> History:
         """The step as an interrupted call. Only the spec's own result tells that it is done."""

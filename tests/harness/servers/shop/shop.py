@@ -44,6 +44,14 @@ class SqlShop:
             with suppress(psycopg.OperationalError):
                 return "bought" if self.execute(SELL_ONCE, key) else "already done"
 
+    def sells_once(self, key):
+        return bool(self.execute(SELL_ONCE, 0))
+
+    def denies_its_sale(self, key):
+        while True:
+            with suppress(psycopg.OperationalError):
+                return self.sells_once(key)
+
     def reconnects(self, key):
         self.charged += 1
         try:
