@@ -47,6 +47,7 @@ class Hosts:
         self.holders = WeakKeyDictionary[asyncio.Lock, object]()
         """The task that has last taken each lock."""
         self._callers: dict[object, list[TaskGroup | None]] = {}
+        self._dead_transports: list[Any] = []
 
     def announce(self, host: TaskGroup, point: Point) -> None:
         """Let a host crash at a point. Raises HostDied if it does, or is dead already."""
@@ -136,6 +137,8 @@ class Hosts:
         host.held = False
         self.frozen.add(host.name)
         for socket in self._sockets_of(host):
+            if (transport := loop._transports.get(socket.fileno())) is not None:
+                self._dead_transports.append(transport)
             loop._remove_reader(socket.fileno())
             loop._remove_writer(socket.fileno())
         if host.before_wait is None:  # else it is unwound
@@ -149,6 +152,11 @@ class Hosts:
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Let a dead host lose what it has not synced: see `Resource.lose_power`."""
         return max([resource.lose_power(host, way) for resource in self.resources])
+
+    def end(self) -> None:
+        """Keep asyncio from warning of the transports that a dead host had no chance to close."""
+        for transport in self._dead_transports:
+            transport._sock = None
 
     def _sockets_of(self, host: TaskGroup) -> list[Any]:
         return [socket for socket in self._loop.network.open.values() if socket.group is host]

@@ -536,6 +536,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 # Its clean-up may make coroutines, which nothing awaits any more.
                 with warnings.catch_warnings(action="ignore"), suppress(BaseException):
                     copy_context().run(task.get_coro().close)  # What it sets would outlive the run.
+        self.hosts.end()
         self.descriptors.end()
         self.drivers.at_end.close()
         self.servers.end()

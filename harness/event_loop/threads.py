@@ -659,6 +659,12 @@ def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = N
         _join(real)
 
 
+class _PoolThreads(dict[threading.Thread, None]):
+    """A pool joins its threads in the order of a set, which goes by their addresses."""
+
+    add = dict.setdefault
+
+
 def submit(
     scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
 ) -> Future[Any]:
@@ -688,7 +694,7 @@ def submit(
             thread.name = ""
 
     if not any(thread in threads.alive for thread in pool._threads):  # it may be older than the run
-        pool._threads = set()
+        pool._threads = _PoolThreads()
         pool._idle_semaphore = threading.Semaphore(0)
         pool._work_queue = sys.modules["queue"].SimpleQueue()
     threads.pooling = True
