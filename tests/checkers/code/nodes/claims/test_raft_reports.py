@@ -24,7 +24,7 @@ VARIANTS = "prevote", "snapshots", "membership", "reads", "sessions", "full"
 
 @pytest.mark.parametrize("name", by_depth(["raft"], ["raft", *(f"raft-{x}" for x in VARIANTS)]))
 def test_a_leader_is_remembered_beyond_the_bounds_and_its_crash(name):
-    cluster = raft(name=name)
+    cluster = raft(name=name, fresh=["values"])
     assert not cluster.report(1, current_term=10**6, role="leader")
     assert not cluster.crash(1)
     assert cluster.report(2, current_term=10**6, role="leader") == ["ElectionSafety"]
