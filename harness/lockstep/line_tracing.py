@@ -27,6 +27,7 @@ from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
 from ..event_loop.scheduler import here
+from ..event_loop.servers.connections import ServerConnections
 from ..event_loop.servers.recording import StatementRecorder
 from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threaded_run
 
@@ -210,6 +211,7 @@ class LineTracer:
         self._step: list[ExecutedLine] | None = None
         self._session: Any = None
         self.statements: StatementRecorder | None = None
+        self._servers: ServerConnections | None = None
         self._expected: Named | None = None
         self._mismatches: frozenset[Mismatch] | None = None
         self._raised: object = None
@@ -229,6 +231,7 @@ class LineTracer:
             return self._session
 
         if here.scheduler is not None:
+            self._servers = here.scheduler.loop.servers
             self.statements = StatementRecorder(here.scheduler.loop, lambda: self._step is not None)
         made = self._session = self._adapter.start(parameters, flaws)
         return awaited(made) if inspect.isawaitable(made) else made
@@ -295,6 +298,8 @@ class LineTracer:
 
     def _observe(self, line: ExecutedLine | None) -> None:
         """Attribute the changes since the last event to a line, and note the new tasks."""
+        if here.scheduler is None and self._servers is not None and self._servers.is_used:
+            return  # A driver works outside the run, where the relay would not answer `project`.
         if self._expected is None or self.is_reading or len(self._step or ()) > _MOST_WATCHED:
             return
         loop = asyncio._get_running_loop()
