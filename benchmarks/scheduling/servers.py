@@ -35,7 +35,7 @@ from ...harness import postgres_url, redis_url
 from ...harness.event_loop.intercepting import intercepting
 from ...harness.event_loop.schedule import Schedule
 from ...harness.event_loop.scheduler import DelayChooser
-from ...harness.event_loop.threads import as_program
+from ...harness.event_loop.threaded.threads import as_program
 
 CLIENTS = range(2)
 SCHEMA = """

@@ -15,7 +15,7 @@ from .resources import Point, PointKind
 from .scheduler import HostDied, Scheduler, TaskGroup, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
-from .threads import current_group
+from .threaded.threads import current_group
 
 SQLITE = "sqlite"
 _FACTORY = 4  # the position of that argument of `connect`, after the database

@@ -17,7 +17,7 @@ from .plain_hosts import as_host, named
 from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork
-from .threads import current_group, local
+from .threaded.threads import current_group, local
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
 

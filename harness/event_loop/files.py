@@ -21,7 +21,7 @@ from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind
 from .schedule import FORGET, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
-from .threads import actor, local
+from .threaded.threads import actor, local
 
 FILES = "files"
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT

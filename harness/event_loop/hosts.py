@@ -15,11 +15,11 @@ from itertools import pairwise
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from . import threads
 from .frames import await_chain, caller
 from .resources import Point, PointKind, Resource
 from .scheduler import TASK_GROUP, HostDied, Scheduler, TaskGroup
 from .set_order import NumberedFuture
+from .threaded import threads
 
 __tracebackhide__ = True  # for pytest
 

@@ -37,7 +37,7 @@ from typing import Any
 from ...language.base.sources import file_of_globals
 from ..servers.postgres import pool
 from ..user_errors import is_own
-from . import hosts, switching, threads
+from . import hosts
 from .databases import sqlite_functions
 from .drivers.patching import changing_drivers
 from .files import file_functions
@@ -48,7 +48,8 @@ from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, sleeping_virtually
-from .tracing import untraced
+from .threaded import switching, threads
+from .threaded.tracing import untraced
 
 __tracebackhide__ = True  # for pytest
 _MISSING = object()

@@ -24,7 +24,6 @@ from typing import Any
 from .. import outside
 from ..servers.errors import is_disconnect
 from ..user_errors import is_own, place
-from . import threads
 from .databases import SqliteDatabases
 from .drivers.runs import DriverState
 from .faults import FaultTargets
@@ -59,6 +58,7 @@ from .servers.faults import ServerFaults
 from .servers.sockets import RelayingNetwork, is_relayed, is_remote_server, unresolved
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
+from .threaded import threads
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""

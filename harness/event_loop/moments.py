@@ -22,7 +22,7 @@ from .loop import SimulatedLoop
 from .resources import Moment, Point, PointKind
 from .scheduler import NEVER, TaskGroup
 from .servers.connections import RoundTrip, ServerConnection
-from .threads import ScheduledThread, wait
+from .threaded.threads import ScheduledThread, wait
 
 REQUESTS = "requests"
 COMMITTED = "committed requests"

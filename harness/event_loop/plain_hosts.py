@@ -15,10 +15,10 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from ...language.base.sources import file_of_globals
-from . import threads
 from .frames import function_name, is_own
 from .schedule import mortal_functions
 from .scheduler import TASK_GROUP, Scheduler, TaskGroup, here
+from .threaded import threads
 
 __tracebackhide__ = True  # for pytest
 

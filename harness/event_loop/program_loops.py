@@ -7,9 +7,9 @@ import math
 from collections.abc import Callable
 from typing import Any, cast
 
-from . import threads
 from .loop import SimulatedLoop, SimulatedSelector
 from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, here
+from .threaded import threads
 
 __tracebackhide__ = True  # for pytest
 _TURNS = 100

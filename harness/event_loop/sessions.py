@@ -24,7 +24,7 @@ from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from .frames import await_stack, innermost_line
 from .loop import PATIENCE, SimulatedLoop
 from .scheduler import TASK_GROUP, TaskGroup
-from .threads import ThreadedService, in_thread
+from .threaded.threads import ThreadedService, in_thread
 
 LATE = 2.0
 """Virtual seconds for which work is watched that goes on after a step has answered."""

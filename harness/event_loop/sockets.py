@@ -19,7 +19,7 @@ from ...support.system import is_served
 from .frames import caller
 from .schedule import LOSS
 from .scheduler import PendingEvent, Scheduler, TaskGroup, here, unscheduled
-from .threads import actor, current_group, wait
+from .threaded.threads import actor, current_group, wait
 
 FIRST_FD = 1 << 24
 """Above any real descriptor."""

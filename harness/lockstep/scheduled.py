@@ -31,7 +31,7 @@ from ..event_loop.real_sockets import watching_first
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
-from ..event_loop.threads import THREAD_PREFIX
+from ..event_loop.threaded.threads import THREAD_PREFIX
 from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")

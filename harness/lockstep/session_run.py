@@ -713,7 +713,7 @@ def _done(what: Call, result: object) -> None:
 
 def leave_behind(thread: threading.Thread) -> str:
     """Give up a thread whose call does not return. Return the program's line there, if any."""
-    from ..event_loop.threads import standing_line
+    from ..event_loop.threaded.threads import standing_line
 
     abandon_thread()
     if line := standing_line(thread):

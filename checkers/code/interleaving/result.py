@@ -21,7 +21,7 @@ from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
 from ....traces.display.statements import statement_lines
 from ....traces.statements import StatementEvent, StatementRow, statements_json
-from .enumeration import ThreadCoverage
+from .coverage import ThreadCoverage
 from .running import ScheduledRun
 from .timeline import table_lines
 

@@ -13,7 +13,6 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ....harness.event_loop import switching
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import CANCEL, Schedule, duration
 from ....harness.event_loop.scheduler import (
@@ -24,6 +23,7 @@ from ....harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
+from ....harness.event_loop.threaded import switching
 from ....support.stalls import OVERTIME, ending_within
 from ....traces.statements import StatementRow
 from .alarm import BLOCKING, SPINS, Alarm

@@ -35,7 +35,7 @@ from ....harness.event_loop.schedule import (
     duration,
 )
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
-from ....harness.event_loop.threads import as_program
+from ....harness.event_loop.threaded.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
@@ -44,12 +44,12 @@ from ....support.processes import ProcessDied, ProcessPool
 from ....support.stalls import OVERTIME, WorkerStalled
 from ....support.system import usable_cores
 from .alarm import BLOCKING, BLOCKS, SPINS
+from .coverage import ThreadCoverage
 from .enumeration import (
     PREEMPTIONS,
     ChoiceRecorder,
     RandomSwitcher,
     ThreadChoice,
-    ThreadCoverage,
     ThreadEnumeration,
 )
 from .result import Interleaving, SavedSchedule

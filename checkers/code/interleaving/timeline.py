@@ -17,7 +17,7 @@ from ....harness.event_loop.frames import Line, await_stack, is_own, program_lin
 from ....harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_name
 from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
 from ....harness.event_loop.servers.recording import StatementRecorder
-from ....harness.event_loop.threads import ScheduledThread
+from ....harness.event_loop.threaded.threads import ScheduledThread
 from ....harness.user_errors import place
 
 _KEPT = 5000

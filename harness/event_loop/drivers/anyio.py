@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..threads import current_group
+from ..threaded.threads import current_group
 from .runs import Changes, has_crashed, in_runs
 
 __tracebackhide__ = True  # for pytest

@@ -13,9 +13,9 @@ from types import SimpleNamespace
 from typing import Any
 
 from ...user_errors import is_foreign
-from .. import threads
 from ..hosts import running_actor
 from ..scheduler import here
+from ..threaded import threads
 from .pools import PoolCopies
 from .runs import Changes, has_crashed, in_runs, running_process
 

@@ -18,8 +18,8 @@ from typing import Any
 
 from ..hosts import running_actor
 from ..scheduler import unscheduled
-from ..threads import current_group
-from ..tracing import untraced_method
+from ..threaded.threads import current_group
+from ..threaded.tracing import untraced_method
 from .runs import Changes, has_crashed, in_runs
 
 __tracebackhide__ = True  # for pytest

@@ -14,9 +14,9 @@ from functools import partial
 from types import GetSetDescriptorType, MemberDescriptorType, MethodDescriptorType
 from typing import Any
 
-from .. import switching
 from ..scheduler import here, unscheduled
-from ..tracing import untraced
+from ..threaded import switching
+from ..threaded.tracing import untraced
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from ..scheduler import NEVER
-from ..tracing import untraced_method
+from ..threaded.tracing import untraced_method
 from .libpq import Origin, Parameters, older_origin, routed
 from .runs import Changes, in_runs
 

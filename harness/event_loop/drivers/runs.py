@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 from ..hosts import running_actor
 from ..scheduler import TaskGroup, here, unscheduled
-from ..threads import current_group
+from ..threaded.threads import current_group
 
 __tracebackhide__ = True  # for pytest
 

@@ -22,12 +22,12 @@ from ...outside import note_omission, note_relay
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
 from ...user_errors import place
-from .. import threads
 from ..frames import responsible_line
 from ..hosts import running_actor
 from ..resources import Point, PointKind
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
-from ..tracing import untraced
+from ..threaded import threads
+from ..threaded.tracing import untraced
 
 __tracebackhide__ = True  # for pytest
 

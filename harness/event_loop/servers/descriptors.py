@@ -20,7 +20,7 @@ from ...servers.contract import Address
 from ...servers.postgres.server import PostgresServer
 from ..real_sockets import RELAY_PREFIX, inode, server_of
 from ..scheduler import unscheduled
-from ..threads import wait
+from ..threaded.threads import wait
 
 _CHUNK = 1 << 16
 _USABLE_FOLDER = rb"[^,]{1,55}"  # The path of a socket has 103 bytes, and commas separate hosts.

@@ -14,9 +14,9 @@ from types import FrameType
 from typing import Any
 
 from ...user_errors import is_foreign, is_own, is_quorates
-from .. import threads
 from ..frames import await_chain, calling_frames, is_database_frame
 from ..hosts import running_actor
+from ..threaded import threads
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from typing import Any, cast
 
 from ...event_loop.loop import SimulatedLoop
 from ...event_loop.scheduler import TaskGroup
-from ...event_loop.threads import ScheduledThread
+from ...event_loop.threaded.threads import ScheduledThread
 from ..base import ClientRequest, FreeNode, reported_state
 from ..panics import is_glue_mistake
 

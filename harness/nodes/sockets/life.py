@@ -21,7 +21,6 @@ from typing import Any
 
 from ....support.errors import UsageError
 from ....support.stalls import abandon_thread
-from ...event_loop import threads
 from ...event_loop.frames import caller
 from ...event_loop.loop import SimulatedLoop
 from ...event_loop.schedule import FORGET, Schedule, ScheduleDecision
@@ -36,6 +35,7 @@ from ...event_loop.scheduler import (
     TaskGroup,
     unscheduled,
 )
+from ...event_loop.threaded import threads
 from .. import hangs
 from ..base import ClientRequest, FreeNode, introduce
 from ..events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, Outgoing, Reaction

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections import Counter
 
-from ...event_loop import threads
 from ...event_loop.scheduler import Scheduler
-from ...event_loop.threads import ScheduledThread
+from ...event_loop.threaded import threads
+from ...event_loop.threaded.threads import ScheduledThread
 
 _FIRST_SLICE = 30_000  # Ordinary work is not to be interrupted, since the state is read then.
 _LATER_SLICE = 2_000

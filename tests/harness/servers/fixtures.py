@@ -12,7 +12,7 @@ from quorate.harness import postgres_url, redis_url
 from quorate.harness.event_loop.intercepting import intercepting
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.harness.event_loop.threads import as_program
+from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.harness.servers.setup import throwaway
 from quorate.harness.servers.setup.cluster import claimed_throwaway
 from quorate.support.errors import UsageError

@@ -17,7 +17,7 @@ from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.scheduler import TaskGroup
 from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threads import ScheduledThread, current_group
+from .....harness.event_loop.threaded.threads import ScheduledThread, current_group
 from .....harness.history import CallerVariables
 from .....harness.user_errors import is_adapters_frame, is_foreign
 from .....support.omissions import Omission

@@ -15,7 +15,7 @@ from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
-from .....harness.event_loop.threads import actor
+from .....harness.event_loop.threaded.threads import actor
 from .....harness.history import (
     Answer,
     Call,

@@ -20,7 +20,7 @@ from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.scheduler import HostDied, TaskGroup
 from .....harness.event_loop.servers.connections import SERVERS
 from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threads import current_group
+from .....harness.event_loop.threaded.threads import current_group
 from .....harness.user_errors import is_adapters_frame
 from .....traces.partial_states import Named
 

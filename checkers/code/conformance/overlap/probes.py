@@ -13,12 +13,12 @@ from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple
 
-from .....harness.event_loop import threads
 from .....harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from .....harness.event_loop.moments import COMMITTED, REQUESTS
 from .....harness.event_loop.resources import Moment, Point, PointKind
 from .....harness.event_loop.servers.connections import SERVERS
 from .....harness.event_loop.sessions import SessionDriver
+from .....harness.event_loop.threaded import threads
 from .....harness.history import CallerVariables
 from .....harness.lockstep.line_tracing import projection_now
 from .....harness.user_errors import is_own

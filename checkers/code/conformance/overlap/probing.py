@@ -19,12 +19,12 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
-from .....harness.event_loop import threads
 from .....harness.event_loop.frames import is_database_frame
 from .....harness.event_loop.hosts import running_actor
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
+from .....harness.event_loop.threaded import threads
 from .....harness.history import CallerVariables
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.outside import note_omission

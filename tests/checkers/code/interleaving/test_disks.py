@@ -21,7 +21,7 @@ from quorate.checkers.code.interleaving.running import run
 from quorate.checkers.code.interleaving.strategies import strategy
 from quorate.harness.event_loop.schedule import Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.harness.event_loop.threads import as_program
+from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.runtime.storage import file as storage
 from quorate.tests.checkers.code.interleaving import durable
 from quorate.tests.checkers.code.interleaving.durable import append_all, count_up, on_a_host

@@ -12,7 +12,7 @@ from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness.event_loop import intercepting
 from quorate.harness.event_loop.schedule import Schedule
-from quorate.harness.event_loop.threads import as_program
+from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessPool
 from quorate.tests.checkers.code.interleaving import threaded

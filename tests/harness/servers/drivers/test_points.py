@@ -9,7 +9,7 @@ import pytest
 
 from quorate.harness.event_loop.schedule import LATE, Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.harness.event_loop.threads import local
+from quorate.harness.event_loop.threaded.threads import local
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.servers.fixtures import scheduled
 

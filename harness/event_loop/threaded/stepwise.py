@@ -11,8 +11,8 @@ import math
 from collections.abc import Callable, Iterable
 from typing import NoReturn
 
-from .frames import caller
-from .scheduler import NEVER, SLACK, AbortKind, AbortReason, Deadlocked, RunAborted, Scheduler
+from ..frames import caller
+from ..scheduler import NEVER, SLACK, AbortKind, AbortReason, Deadlocked, RunAborted, Scheduler
 
 _MOST_CHOICES = 2000
 

@@ -23,8 +23,8 @@ from functools import partial
 from traceback import walk_tb
 from typing import Any, TypeVar
 
-from ..user_errors import is_foreign, is_own
-from .frames import (
+from ...user_errors import is_foreign, is_own
+from ..frames import (
     IN_PYTHON,
     Line,
     caller,
@@ -35,8 +35,8 @@ from .frames import (
     responsible_line,
     thread_stack,
 )
-from .schedule import LATE, ScheduleDecision
-from .scheduler import (
+from ..schedule import LATE, ScheduleDecision
+from ..scheduler import (
     TASK_GROUP,
     Deadlocked,
     HostDied,

@@ -11,8 +11,8 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any, ParamSpec, TypeVar
 
-from ..user_errors import is_own
-from .scheduler import here
+from ...user_errors import is_own
+from ..scheduler import here
 
 __tracebackhide__ = True  # for pytest
 

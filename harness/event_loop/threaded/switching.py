@@ -21,9 +21,9 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
 
-from ..servers.protocols import is_database_library
-from ..user_errors import is_foreign, is_own
-from .scheduler import here
+from ...servers.protocols import is_database_library
+from ...user_errors import is_foreign, is_own
+from ..scheduler import here
 from .threads import SimulatedLock, ThreadScheduler, local
 from .tracing import LAYS_POINTS
 
