@@ -25,6 +25,7 @@ from typing import Any
 from .. import moved
 from ..api.catalog.schema import descriptions
 from ..language.declare.temporal import ClaimDecorator
+from ..support import toml
 from ..support.installation import ROOT
 from ..support.omissions import OmissionKind
 from .public_modules import PUBLIC, PublicModule
@@ -90,14 +91,16 @@ def _doubts() -> Iterator[str]:
     lines = inspect.getsource(OmissionKind).splitlines()
     node = _definition(OmissionKind)
     assert isinstance(node, ast.ClassDef)
+    meanings = toml.read(ROOT / "support/omissions/meanings.toml").value
     heading = ""
-    for member, meaning in _documented(node.body):
+    for member, _ in _documented(node.body):
         heading = _comment(lines, member) or heading
         kind = OmissionKind.__members__.get(_target(member))
         if kind is None or not kind.is_doubt:
             continue
+        meaning = meanings.get(kind.name)
         if not meaning:
-            raise LookupError(f"OmissionKind.{kind.name} has no docstring that gives its meaning")
+            raise LookupError(f"OmissionKind.{kind.name} has no line in meanings.toml")
         if heading:
             yield _section(heading.replace("Of ", "About ", 1), "kind", "meaning", "remedy")
             heading = ""
