@@ -107,9 +107,11 @@ def _stepper(
 
 
 def _trace_lines(shown: CounterexampleView) -> Iterator[str]:
+    from ..reports.counterexample import parts_of
+
     for row in shown.steps:
         yield f"{row.number}. {row.text or 'initial state'}"
-        for change in row.changes:
+        for change in (part for cell in row.changes for part in parts_of(cell)):
             if change.elements:
                 values = [f"-{old}" for old in change.left] + [f"+{new}" for new in change.right]
                 yield f"     {change.field}: {', '.join(values) or 'empty'}"

@@ -19,6 +19,7 @@ from ..traces.claims.explanation import EXPLAINED, Explanation, explain, explain
 from ..traces.claims.properties import PropertyOnTrace, property_values
 from ..traces.differences import FieldDiff
 from ..traces.display.contrasts import marked_first
+from ..traces.display.edits import edits
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.display.statements import statement_lines
@@ -59,6 +60,13 @@ class ReplayLane:
         if number == self.parts:
             return "parts"
         return "same" if number <= self.agreed else "none"
+
+
+@dataclass(frozen=True)
+class EditedCell(FieldDiff):
+    """A cell of which only some `parts` change. Readers get those, and the stepper the whole."""
+
+    parts: tuple[FieldDiff, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -285,17 +293,31 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
         if name not in old:
             yield _there(name, value)
             continue
-        earlier = old[name]
-        if earlier == value:
-            continue
-        here = _elements(earlier)
-        there = _elements(value)
-        if here is None or there is None:
-            yield FieldDiff(name, (show(earlier),), (show(value),))
-            continue
+        if old[name] != value:
+            yield _changed_cell(name, old[name], value)
+
+
+def _changed_cell(name: str, before: Value, after: Value) -> FieldDiff:
+    here = _elements(before)
+    there = _elements(after)
+    fields = {name}
+    if here is None or there is None:
+        whole = FieldDiff(name, (show(before),), (show(after),))
+    else:
         gone = tuple(item for item in here if item not in there)
         new = tuple(item for item in there if item not in here)
-        yield FieldDiff(name, gone, new, elements=True)
+        whole = FieldDiff(name, gone, new, elements=True)
+    parts = tuple(edits(before, after, name))
+    if _is_map(before) and _is_map(after) and not any(part.elements for part in parts):
+        fields |= {f"{name}[{show(key)}]" for key in (*before, *after)}
+    if all(part.field in fields for part in parts):
+        return whole
+    return EditedCell(**vars(whole), parts=parts)
+
+
+def parts_of(change: FieldDiff) -> tuple[FieldDiff, ...]:
+    """The changes that a reader is shown for a cell."""
+    return change.parts if isinstance(change, EditedCell) else (change,)
 
 
 def _nodes(state: Named) -> Iterator[str]:

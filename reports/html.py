@@ -234,8 +234,8 @@ def _where(step: TraceRow) -> str:
     return f"{event.kind.value} {place}{sent}"
 
 
-def _sort(change: FieldDiff) -> Markup:
-    """The class of a change, which the stepper reads: of elements, or of several keys."""
+def _sort(change: FieldDiff, is_part: bool = False) -> Markup:
+    """The class of a change, which the stepper reads: of elements, several keys or a part."""
     several = "g" if re.fullmatch(r"\w+\[\w+( \w+)+\]", change.field) else ""
-    names = f"{'s' if change.elements else ''}{several}"
+    names = f"{'s' if change.elements else ''}{'p' if is_part else several}"
     return Markup(f" class={names}" if names else "")

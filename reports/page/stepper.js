@@ -92,7 +92,7 @@ class Stepper {
 
   /** The changes of a step. Only paper has the first state, and the message that the arrow shows. */
   changes(step) {
-    const lines = [...step.written.cloneNode(true).children];
+    const lines = [...step.written.cloneNode(true).children].filter((line) => !line.hidden);
     for (const line of step.source ? lines : []) {
       if (lines.length === 1 || line.querySelector("mark")) continue;
       const taken = [...line.querySelectorAll(".s > del")].filter((one) => step.text.includes(`(${one.textContent})`));

@@ -73,11 +73,12 @@ function readStep(row, number) {
     source: source || "",
     sent: sent ? Number(sent) : null,
     truth: row.dataset.truth ?? null,
-    changes: [...row.cells[2].children].map(readChange),
+    changes: [...row.cells[2].children].filter((line) => !line.className.includes("p")).map(readChange),
     lanes: [...row.cells].slice(3).map((cell) => MARKS_OF[cell.textContent.trim()[0]] ?? "none"),
   };
 }
 
+/** A cell of the state. It is hidden where lines of the class `p` show the parts that change. */
 function readChange(line) {
   const name = line.querySelector("b").textContent;
   const texts = (tag) => [...line.querySelectorAll(tag)].map((one) => one.textContent);
@@ -87,6 +88,7 @@ function readChange(line) {
     variable,
     keys: keys === undefined ? [""] : sort.includes("g") ? keys.split(" ") : [keys],
     isSet: sort.includes("s"),
+    hasParts: line.hidden,
     removed: texts("del"),
     added: line.children.length > 1 ? texts("ins") : unmarked(line),
   };
@@ -124,7 +126,7 @@ function stateAt(trace, number) {
 }
 
 function changed(cell, change, last) {
-  const marks = last ? { removed: change.removed, added: change.added } : { removed: [], added: [] };
+  const marks = last ? { removed: change.hasParts ? [] : change.removed, added: change.added } : { removed: [], added: [] };
   if (!change.isSet) return { isSet: false, values: change.added, changed: last, ...marks };
   const kept = (cell ? cell.values : []).filter((value) => !change.removed.includes(value));
   return { isSet: true, values: [...kept, ...change.added], changed: last, ...marks };

@@ -9,10 +9,11 @@ from rich.text import Text
 
 from ...language.values.tuples import Row
 from ..claims.explanation import Explanation
-from ..differences import FieldDiff, state_differences
+from ..differences import FieldDiff
 from ..formatting import show
 from ..trace import Trace
 from .contrasts import net_elements
+from .edits import state_edits
 
 OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
 
@@ -34,7 +35,7 @@ def field_text(field: str, why: Explanation | None, width: int = 0) -> Text:
 
 def changes_of(trace: Trace, step: int) -> tuple[FieldDiff, ...]:
     """The changes of a step, except those that the line about a process's move tells."""
-    found = state_differences(trace.named(step - 1), trace.named(step))
+    found = tuple(state_edits(trace.named(step - 1), trace.named(step)))
     move = trace.move(step)
     if move is None:
         return found

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from ...language.ir.nodes import Kind
-from ...language.values.core import FrozenBag, Node, Text, Value
+from ...language.values.core import Node, Text, Value
 from ...language.values.labels import Label
-from ..formatting import GenericRecord, is_record, record_fields, record_name, show, step_text
+from ..formatting import is_record, record_fields, record_name, show, step_text
 from ..trace import Trace
 from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS
+from .messages import OF_MESSAGES, SENDERS, fields_of, sent_by
+from .messages import message_of as message_of
+from .numbered import with_named_nodes
 
 SYSTEM = "system"
 """The process of a step that names none, until the roles of its spec are known."""
@@ -19,10 +22,8 @@ SYSTEM = "system"
 OPAQUE = "#message"
 """The parameter that has the text of a message between free nodes."""
 
-_SENDERS = ("source", "sender", "src", "origin", "from_")
 _CONTENTS = ("value", "val", "command")
 """Parameters and message fields whose nodes are payload, not sender or receiver."""
-_MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
 
 
 @dataclass(frozen=True)
@@ -57,12 +58,13 @@ def events_of(
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
     labels += [trace.meta.forbidden] if forbidden and trace.meta.forbidden else []
     roles = trace.meta.roles
-    numbered = roles.get(NUMBERED, "")
-    found = events(labels if participants else (_named(x, numbered) for x in labels), participants)
+    named = labels if participants else with_named_nodes(trace, labels)
+    found = events(labels if participants else map(_without_payload, named), participants)
     anyone = roles.get(ANY_STEP, SYSTEM)
     sent = sent_in(trace, labels) if any(one.source for one in found) else [None] * len(labels)
     for at, (label, event) in enumerate(zip(labels, found, strict=True)):
         source, target = event.source, event.target
+        numbered = NUMBERED in roles or named[at].parameters != label.parameters
         if roles and target == SYSTEM and label.kind in OF_THE_NETWORK and not message_of(label):
             target = "network"
         elif target == SYSTEM or (source is None and not (participants or numbered)):
@@ -79,22 +81,12 @@ def events_of(
 
 
 def _has_sender(label: Label) -> bool:
-    return any(name in _SENDERS for name, _ in (*label.parameters, *_fields(message_of(label))))
+    return any(name in SENDERS for name, _ in (*label.parameters, *fields_of(message_of(label))))
 
 
-def _named(label: Label, role: str) -> Label:
-    """A label with names such as "node 3" for numbered processes, and without its payload."""
-
-    def named(name: str, value: Value) -> tuple[str, Value]:
-        if role and type(value) is int and name in (role, *_SENDERS, *RECEIVERS):
-            return name, f"{role} {value}"
-        if role and is_record(value):
-            fields = tuple(named(*one) for one in record_fields(value))
-            return name, GenericRecord(record_name(value), fields)
-        return name, value
-
-    kept = (one for one in label.parameters if one[0] not in _CONTENTS or is_record(one[1]))
-    return replace(label, parameters=tuple(named(*one) for one in kept))
+def _without_payload(label: Label) -> Label:
+    kept = (pair for pair in label.parameters if pair[0] not in _CONTENTS or is_record(pair[1]))
+    return replace(label, parameters=tuple(kept))
 
 
 def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
@@ -104,29 +96,8 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     for number, label in enumerate(labels, start=1):
         found.append(sent.get(message_of(label)))
         if number < len(trace):
-            for before, after in zip(trace.states[number - 1], trace.states[number], strict=True):
-                sent |= dict.fromkeys(filter(is_record, _added(before, after)), number)
+            sent |= dict.fromkeys(sent_by(trace, number), number)
     return found
-
-
-def _added(before: Value, after: Value) -> Iterator[Value]:
-    """Yield the elements that a step added to collections, which include its messages."""
-    match before, after:
-        case FrozenBag(), FrozenBag():
-            yield from (one for one in after if after[one] > before.get(one, 0))
-        case frozenset(), frozenset():
-            yield from after - before
-        case tuple(), tuple():
-            yield from after[len(before) :]
-        case Mapping(), Mapping():
-            for key, value in after.items():
-                empty = type(value)() if type(value) in (tuple, frozenset) else None
-                yield from _added(before.get(key, empty), value)
-
-
-def message_of(label: Label) -> Value | None:
-    """The first record among the parameters of a step."""
-    return next((value for _, value in label.parameters if is_record(value)), None)
 
 
 def _names_of_processes(labels: Iterable[Label]) -> set[str]:
@@ -138,8 +109,8 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     found = set()
     for label in labels:
         found |= {value for _, value in label.parameters if type(value) is str}
-        named = (*label.parameters, *_fields(message_of(label)))
-        found |= {v for name, v in named if name in _SENDERS + RECEIVERS and isinstance(v, str)}
+        named = (*label.parameters, *fields_of(message_of(label)))
+        found |= {v for name, v in named if name in SENDERS + RECEIVERS and isinstance(v, str)}
     return found
 
 
@@ -160,7 +131,7 @@ def infer_event(label: Label, names: Container[str] | None = None) -> DiagramEve
     """
     nodes = {name: show(value) for name, value in label.parameters if _is_node(value, names)}
     message = message_of(label)
-    if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
+    if label.kind in OF_MESSAGES and (message is not None or _both_ends(nodes)):
         source, target = _route(label) or _ends(message, nodes, names)
         sender = None if source == target else source
         return DiagramEvent(target, step_text(label), label.kind, sender)
@@ -184,7 +155,12 @@ def message_text(label: Label, event: DiagramEvent) -> str:
     if message is None:
         return str(dict(label.parameters).get(OPAQUE, label.action))
     ends = (event.source, event.target)
-    fields = ((name, show(value)) for name, value in record_fields(message))
+    numbers = [end.rpartition(" ")[2] for end in ends if end]
+    fields = [
+        (name, show(value))
+        for name, value in record_fields(message)
+        if not (name in SENDERS + RECEIVERS and show(value) in numbers)
+    ]
     inner = ", ".join(f"{n}={text}" for n, text in fields if n in _CONTENTS or text not in ends)
     return record_name(message) + (f"({inner})" if inner else "")
 
@@ -192,9 +168,9 @@ def message_text(label: Label, event: DiagramEvent) -> str:
 def _ends(
     message: Value | None, nodes: dict[str, str], names: Container[str] | None
 ) -> tuple[str, str]:
-    held = () if message is None else _fields(message)
+    held = () if message is None else fields_of(message)
     fields = {name: show(value) for name, value in held if _is_node(value, names)}
-    source = _first(_SENDERS, fields) or _first(_SENDERS, nodes)
+    source = _first(SENDERS, fields) or _first(SENDERS, nodes)
     target = _first(RECEIVERS, fields) or _first(RECEIVERS, nodes)
     if target is None:
         target = next((one for one in nodes.values() if one != source), SYSTEM)
@@ -204,15 +180,8 @@ def _ends(
     return source, target
 
 
-def _fields(message: Value) -> tuple[tuple[str, Value], ...]:
-    """The fields of a message, after those of a message that it carries."""
-    own = record_fields(message)
-    carried = (field for _, value in own if is_record(value) for field in record_fields(value))
-    return (*carried, *own)
-
-
 def _both_ends(nodes: dict[str, str]) -> bool:
-    return _first(_SENDERS, nodes) is not None and _first(RECEIVERS, nodes) is not None
+    return _first(SENDERS, nodes) is not None and _first(RECEIVERS, nodes) is not None
 
 
 def _first(names: tuple[str, ...], nodes: dict[str, str]) -> str | None:

@@ -10,7 +10,8 @@ import json
 from ...language.values.core import FrozenMap, State, Value
 from ...support.escaping import plain
 from ..display.events import Participants, events, message_of
-from ..formatting import is_record, record_fields
+from ..display.numbered import with_named_nodes
+from ..formatting import is_record, record_fields, step_text
 from ..trace import Trace
 
 Clock = dict[str, int]
@@ -21,7 +22,8 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
     clocks: list[Clock] = []
     latest: dict[str, Clock] = {}
     lines: list[str] = []
-    for index, event in enumerate(events(trace.labels, participants)):
+    labels = trace.labels if participants else with_named_nodes(trace, trace.labels)
+    for index, event in enumerate(events(labels, participants)):
         host = plain("_".join(event.target.split()))
         clock = dict(latest.get(host, {}))
         for other, count in _cause(trace, index, clocks).items():
@@ -29,7 +31,8 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
         clock[host] = clock.get(host, 0) + 1
         latest[host] = clock
         clocks.append(clock)
-        text = plain(" ".join((event.text + trace.remark(index + 1)).splitlines()))
+        step = event.text if participants else step_text(trace.labels[index])
+        text = plain(" ".join((step + trace.remark(index + 1)).splitlines()))
         lines += [text, f"{host} {json.dumps(dict(sorted(clock.items())))}"]
     return "\n".join([*lines, ""])
 

@@ -1,0 +1,146 @@
+"""Finds the nodes of a trace that are plain ints, and gives them names such as "node 3"."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from ...language.values.core import Node, Value
+from ...language.values.labels import Label
+from ..formatting import GenericRecord, is_record, record_fields, record_name
+from ..trace import Trace
+from .edits import state_edits
+from .glossary import NUMBERED, OF_THE_NETWORK, RECEIVERS
+from .messages import OF_MESSAGES, SENDERS, fields_of, message_of, sent_by
+
+_ENDS = (*SENDERS, *RECEIVERS)
+_NODE = re.compile(
+    r"(node|server|replica|peer|host|process|proc|pid|thread|worker|client|participant|acceptor"
+    r"|proposer)(?:_id)?"
+)
+"""The names of parameters whose ints are nodes even if no message shows it."""
+
+
+def with_named_nodes(trace: Trace, labels: Sequence[Label]) -> list[Label]:
+    """The steps with names for such nodes. A step's own node becomes its first parameter."""
+    nodes = _NumberedNodes(trace, labels)
+    if not nodes.are_present():
+        return list(labels)
+    return [nodes.named(number, label) for number, label in enumerate(labels, start=1)]
+
+
+class _NumberedNodes:
+    """The evidence in a trace of which ints are nodes."""
+
+    def __init__(self, trace: Trace, labels: Sequence[Label]) -> None:
+        self._trace = trace
+        self._labels = labels
+        self._crashing = trace.meta.roles.get(NUMBERED, "")
+        self._ends = [
+            value
+            for label in labels
+            if label.kind in OF_MESSAGES
+            for name, value in _values(label)
+            if name in _ENDS
+        ]
+        self._has_messages = any(type(value) is int for value in self._ends)
+        self._senders: dict[int, int] = {}
+        self._parameters: list[str] = []
+        self._variables: set[str] = set()
+        if self._has_messages:
+            self._follow_messages()
+        self._noun = self._crashing or _common_noun(labels)
+
+    def are_present(self) -> bool:
+        """False if the spec's node sets take the places in which ints could be nodes."""
+        values = self._ends or [value for label in self._labels for _, value in _values(label)]
+        return bool(self._crashing) or self._has_messages or not any(map(_is_name, values))
+
+    def _follow_messages(self) -> None:
+        """Note each step's sender, the parameters that equal it, and the variables by node."""
+        agrees: dict[str, bool] = {}
+        for number, label in enumerate(self._trace.labels, start=1):
+            sent = [fields_of(message) for message in sent_by(self._trace, number)]
+            senders = {_first(SENDERS, fields) for fields in sent}
+            if label.kind in OF_MESSAGES:
+                node = _first(RECEIVERS, _values(label))
+            elif len(senders) == 1 and (node := senders.pop()) is not None:
+                self._senders[number] = node
+                for name, value in _ints(label).items():
+                    agrees[name] = agrees.get(name, True) and value == node
+            else:
+                continue
+            self._variables |= {name for name, index in self._entries(number) if index == node}
+        self._parameters = [name for name, is_sender in agrees.items() if is_sender]
+
+    def _entries(self, number: int) -> Iterator[tuple[str, int]]:
+        """Yield the variable and the index of each entry that a step changes."""
+        if number < len(self._trace):
+            for edit in state_edits(self._trace.named(number - 1), self._trace.named(number)):
+                if found := re.match(r"(\w+)\[(-?\d+)\]", edit.field):
+                    yield found[1], int(found[2])
+
+    def named(self, number: int, label: Label) -> Label:
+        """The step of that number with names for its nodes."""
+        parameters = label.parameters
+        if self._has_messages or self._crashing:
+            parameters = tuple(self._named_value(*pair) for pair in parameters)
+        has_node = any(isinstance(value, Node) for _, value in label.parameters)
+        if not has_node and (actor := self._actor(number, label)):
+            parameters = ((NUMBERED, actor), *parameters)
+        return replace(label, parameters=parameters)
+
+    def _named_value(self, name: str, value: Value) -> tuple[str, Value]:
+        if type(value) is int and name in (self._crashing, *_ENDS):
+            return name, f"{self._noun} {value}"
+        if is_record(value):
+            fields = tuple(self._named_value(*pair) for pair in record_fields(value))
+            if fields != record_fields(value):
+                return name, GenericRecord(record_name(value), fields)
+        return name, value
+
+    def _actor(self, number: int, label: Label) -> str | None:
+        ints = _ints(label)
+        if label.kind in OF_THE_NETWORK or self._crashing in ints:
+            return None
+        if number in self._senders:
+            return f"{self._noun} {self._senders[number]}"
+        for name, value in ints.items():
+            noun = _NODE.fullmatch(name)
+            if noun and not self._has_messages:
+                return f"{noun[1]} {value}"
+            if name in self._parameters or (noun and noun[1] != "client"):
+                return f"{self._noun} {value}"
+        if not self._has_messages:
+            return None
+        changed = {index for name, index in self._entries(number) if name in self._variables}
+        for name, value in ints.items():
+            if name not in SENDERS and (label.kind in OF_MESSAGES or changed == {value}):
+                return f"{self._noun} {value}"
+        return None
+
+
+def _common_noun(labels: Sequence[Label]) -> str:
+    """The word for the ends of messages. Clients talk to others, so that one does not fit."""
+    matches = (_NODE.fullmatch(name) for label in labels for name in _ints(label))
+    nouns = {found[1] for found in matches if found}
+    return min(nouns) if len(nouns) == 1 and "client" not in nouns else "node"
+
+
+def _values(label: Label) -> tuple[tuple[str, Value], ...]:
+    return (*fields_of(message_of(label)), *label.parameters)
+
+
+def _ints(label: Label) -> dict[str, int]:
+    return {name: value for name, value in label.parameters if type(value) is int}
+
+
+def _first(names: Sequence[str], fields: Sequence[tuple[str, Value]]) -> int | None:
+    ints = {name: value for name, value in fields if type(value) is int}
+    return next((ints[name] for name in names if name in ints), None)
+
+
+def _is_name(value: Value) -> bool:
+    """True for a node. A trace without types has plain strings for them."""
+    return isinstance(value, Node) or type(value) is str
