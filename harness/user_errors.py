@@ -163,6 +163,19 @@ def place(file: str, line: int | None) -> str:
     return f"{Path(file).name}:{line}"
 
 
+def place_in_package(file: str, line: int | None) -> str:
+    """Like `place`, but a file of an installed library has its package, as `pool/base.py:7`."""
+    if not is_installed(file):
+        return place(file, line)
+    folder = Path(file).parent
+    return f"{folder.name}/{place(file, line)}" if _is_package(folder) else place(file, line)
+
+
+@cache
+def _is_package(folder: Path) -> bool:
+    return (folder / "__init__.py").exists()
+
+
 @cache
 def is_users(file: str) -> bool:
     """Return False for a file of the standard library, or one that only calls adapters."""

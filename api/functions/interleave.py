@@ -65,6 +65,7 @@ def interleave(
     faults: Iterable[str] | None = None,
     max_delay: float | None = None,
     lines: bool = False,
+    libraries: Iterable[str] | None = None,
     preemptions: int | None = None,
     time_limit: float = TIME_LIMIT,
     schedules: int | None = None,
@@ -77,6 +78,7 @@ def interleave(
 ) -> Result[InterleavingReport]:
     """Run a function without arguments under many schedules, as `quorate interleave` does.
 
+    Threads also change inside the `libraries`, which are named as for `import`.
     `releases` are the `NAME==VERSION` of `--with`. A library that is imported already stays as it
     is, and the result has a doubt.
     A sample never shows that a program is right, so the status is at best `Status.INCONCLUSIVE`.
@@ -91,7 +93,8 @@ def interleave(
     schedule = arguments.optional_path("schedule", schedule)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
-    is_of_threads = lines or preemptions is not None
+    libraries = arguments.names_of("libraries", libraries)
+    is_of_threads = lines or libraries or preemptions is not None
     if schedule is not None and (faults or max_delay or schedules or seed or is_of_threads):
         raise UsageError("--schedule repeats a run: it takes no option of the search")
     if not (isinstance(program, str) or callable(program)):
@@ -109,6 +112,7 @@ def interleave(
             max_delay=max_delay,
             workers=workers,
             lines=lines,
+            libraries=libraries,
             preemptions=preemptions,
         )
     found = judged.found

@@ -42,6 +42,7 @@ _FAULT = (
 _WITH = "Install this release of a library in a separate folder, and run on it."
 _DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."
 _LINES = "Let threads change between any two lines of your own files."
+_LIBRARY = "Let threads also change inside this package or module, as in your own files."
 _PREEMPTIONS = "First try every order of the threads with up to N preemptions. Default: 2."
 
 
@@ -56,6 +57,7 @@ def command(
     fault: Annotated[list[str] | None, text_option("KIND", _FAULT, "--fault", "--faults")] = None,
     max_delay: Annotated[float | None, seconds_option(_DELAY)] = None,
     lines: Annotated[bool, typer.Option("--lines", help=_LINES)] = False,
+    library: Annotated[list[str] | None, text_option("NAME", _LIBRARY, "--library")] = None,
     preemptions: Annotated[int | None, int_option(_PREEMPTIONS, 0, MOST_PREEMPTIONS)] = None,
     time_limit: Annotated[float, seconds_option("Stop after this time.")] = TIME_LIMIT,
     schedules: Annotated[int | None, int_option("Stop after N runs.")] = None,
@@ -75,6 +77,7 @@ def command(
         faults=fault,
         max_delay=max_delay,
         lines=lines,
+        libraries=library,
         preemptions=preemptions,
         time_limit=time_limit,
         schedules=schedules,

@@ -31,7 +31,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
         f"{MARKER}(time_limit=10, schedules=None, seed=0, faults=(), max_delay=None, "
-        "workers=None, lines=False, preemptions=None, schedule=None): "
+        "workers=None, lines=False, libraries=(), preemptions=None, schedule=None): "
         "run a test under many schedules",
     )
     for name in ("--interleave-time-limit", "--interleave-max-delay"):

@@ -38,6 +38,7 @@ OPTIONS = (
     "max_delay",
     "workers",
     "lines",
+    "libraries",
     "preemptions",
 )
 """The options of `interleave` that the marker takes."""

@@ -6,15 +6,17 @@ import gc
 import inspect
 import sys
 from collections.abc import Iterable, Iterator
+from itertools import pairwise, takewhile
 from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
 from typing import Any
 
 from ..servers.protocols import is_database_library
-from ..user_errors import is_foreign, place
+from ..user_errors import is_foreign, place, place_in_package
 from ..user_errors import is_own as is_own
 
 Line = tuple[FrameType, int]
 IN_PYTHON = "in Python's library"
+_TOOLS = "_pytest", "pytest", "pluggy", "coverage", "ipykernel"
 _PARTS: dict[type, tuple[str, str]] = {
     CoroutineType: ("cr_frame", "cr_await"),
     GeneratorType: ("gi_frame", "gi_yieldfrom"),
@@ -93,17 +95,71 @@ def innermost_line(lines: list[Line]) -> str:
     return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else IN_PYTHON
 
 
-def caller() -> str:
+def library_lines(lines: list[Line]) -> list[Line]:
+    """The lines of the libraries that the program's innermost line has called, outermost first."""
+    inner = takewhile(_is_beyond_program, reversed(lines))
+    foreign = (line for line in inner if is_foreign(line[0].f_code.co_filename))
+    return [line for line in foreign if not is_tools_frame(line[0])][::-1]
+
+
+def _is_beyond_program(line: Line) -> bool:
+    code = line[0].f_code
+    return not is_own(code.co_filename) and code.co_name != "_run_once"
+
+
+def line_and_library(lines: list[Line]) -> str:
+    """The innermost line of the program, and that of the library which it has called."""
+    if not (inner := library_lines(lines)):
+        line = innermost_line(lines)
+        is_callback = any(frame.f_code.co_name == "_invoke_callbacks" for frame, _ in lines)
+        return "at a callback of a future" if line == IN_PYTHON and is_callback else line
+    frame, number = inner[-1]
+    library = place_in_package(frame.f_code.co_filename, number)
+    return f"{innermost_line(lines)}, in {library}" if program_lines(lines) else library
+
+
+def frames_of_run(frame: FrameType | None) -> Iterator[FrameType]:
+    """A frame and its callers, up to the loop that has called them."""
+    return takewhile(lambda outer: outer.f_code.co_name != "_run_once", calling_frames(frame))
+
+
+def is_within_run(frame: FrameType) -> bool:
+    """True if a run's loop has called a frame."""
+    callers = calling_frames(frame)
+    return any(outer.f_code.co_name == "_run_once" for outer in callers)
+
+
+def caller(*, with_library: bool = False) -> str:
     """The program's line that led to this call."""
     # With this frame among them, a cycle would keep the program's variables, and their locks.
-    lines = thread_stack(sys._getframe(1))
-    entered = [at for at, (frame, _) in enumerate(lines) if frame.f_code.co_name == "_run_once"]
-    return innermost_line(lines[entered[-1] if entered else 0 :])
+    lines = [(frame, frame.f_lineno) for frame in frames_of_run(sys._getframe(1))][::-1]
+    return line_and_library(lines) if with_library else innermost_line(lines)
+
+
+def module_being_imported() -> str:
+    """The outermost module whose import within the run led to this call; else empty."""
+    frames = [*frames_of_run(sys._getframe(1))]
+    imported = (
+        module_of(frame)
+        for outer, frame in pairwise(reversed(frames))
+        if frame.f_code.co_name == "<module>" and "importlib" in module_of(outer)
+    )
+    return next(imported, "")
+
+
+def module_of(frame: FrameType) -> str:
+    """The name of a frame's module."""
+    return frame.f_globals.get("__name__") or ""
+
+
+def is_tools_frame(frame: FrameType) -> bool:
+    """True for a frame of pytest, of its plugins, or of another tool that runs the program."""
+    return module_of(frame).startswith(_TOOLS)
 
 
 def is_database_frame(frame: FrameType) -> bool:
     """True for a frame of a database's driver, or of a library on top of one."""
-    return is_database_library(frame.f_globals.get("__name__", ""))
+    return is_database_library(module_of(frame))
 
 
 def is_pool_worker(lines: list[Line]) -> bool:

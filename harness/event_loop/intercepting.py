@@ -18,7 +18,6 @@ import select
 import selectors
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import threading
@@ -37,9 +36,10 @@ from typing import Any
 from ...language.base.sources import file_of_globals
 from ..servers.postgres import pool
 from ..user_errors import is_own
-from . import hosts
+from . import escapes, hosts
 from .databases import sqlite_functions
 from .drivers.patching import changing_drivers
+from .escapes import escaping
 from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
@@ -48,7 +48,7 @@ from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, sleeping_virtually
-from .threaded import switching, threads
+from .threaded import native, switching, threads
 from .threaded.tracing import untraced
 
 __tracebackhide__ = True  # for pytest
@@ -106,10 +106,6 @@ def _routed(real: Any, virtual: Callable[..., Any]) -> Any:
     return routed
 
 
-def _escapes(what: str) -> Callable[..., None]:
-    return lambda scheduler, *_, **__: scheduler.escape(what)
-
-
 def _kill(real: Callable[[int, int], None], scheduler: Scheduler, pid: int, number: int) -> None:
     """Signal 0 is never sent: it asks whether a process exists, as lock files do of their owner."""
     if number != 0:
@@ -122,8 +118,7 @@ def _install() -> None:
         gc.unfreeze()
         _undo.callback(gc.freeze)
     _undo.callback(random.setstate, random.getstate())  # each run seeds it
-    program = _escapes("it starts a subprocess")
-    real_socket = _escapes("it uses a real socket")
+    real_socket = escaping("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
         (threading.Thread, "start", threads.start),
         (threading.Thread, "join", threads.join),
@@ -131,8 +126,8 @@ def _install() -> None:
         (LOGGER, "exception", partial(threads.log_callback, LOGGER.exception)),
         (random.Random, "seed", _seeded),
         (asyncio.Lock, "acquire", hosts.acquire),
-        (subprocess.Popen, "__init__", program),
-        (asyncio.BaseEventLoop, "__init__", _escapes("it makes an event loop of another kind")),
+        *escapes.process_methods(),
+        (asyncio.BaseEventLoop, "__init__", escaping("it makes an event loop of another kind")),
         (asyncio.SelectorEventLoop, "__init__", make_loop),
         (selectors.DefaultSelector, "__init__", _make_selector),
         (
@@ -157,16 +152,16 @@ def _install() -> None:
     _set(threading, "Lock", threads.SimulatedLock)
     _set(threading, "_allocate_lock", threads.SimulatedLock)
     _set(threading, "_CRLock", None)
+    releasing = file_functions() | sqlite_functions()
     functions: dict[Any, Callable[..., Any]] = {
         **_clocks(),
-        **file_functions(),
-        **sqlite_functions(),
+        **releasing,
         uuid.uuid1: _dated_uuid,
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
-        **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
+        **escapes.process_functions(),
         os.kill: partial(_kill, os.kill),
-        signal.raise_signal: _escapes("it sends a signal"),
-        _thread.start_new_thread: _escapes("it starts a thread without `threading`"),
+        signal.raise_signal: escaping("it sends a signal"),
+        _thread.start_new_thread: escaping("it starts a thread without `threading`"),
         socket.getaddrinfo: _resolved,
         socket.gethostbyname: lambda s, host: _resolved(s, host, 0, socket.AF_INET)[0][4][0],
         socket.gethostbyaddr: lambda s, host: ("localhost", [], [_resolved(s, host, 0)[0][4][0]]),
@@ -179,11 +174,13 @@ def _install() -> None:
     new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
     _replace(new, [*functions, queue.SimpleQueue])
+    for real in releasing:  # Only now: `_replace` spares the real functions in unwrapped stand-ins.
+        if isinstance(stand_in := new[id(real)], _InterceptedBuiltin):
+            stand_in._virtual = native.with_points(stand_in._virtual, depth=2)
     _replace_locks()
     _keep_printing_real()
     _replace_now()
-    for owner, name, method in sqlite_methods():
-        _put(_dictionary(owner), name, method)
+    _replace_native_methods()
     _undo.enter_context(sleeping_virtually())
     _undo.enter_context(reporting_commits())
     _undo.enter_context(changing_drivers(_force))
@@ -191,6 +188,29 @@ def _install() -> None:
     hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()
+
+
+def _replace_native_methods() -> None:
+    """Replace the methods of SQLite, of pollers, of sockets, and the functions of `ctypes`."""
+    for owner, name, method in sqlite_methods():
+        _put(_dictionary(owner), name, native.with_points(method) if callable(method) else method)
+    for owner, name, method in escapes.poller_methods():
+        _put(_dictionary(owner), name, method)
+    for name in ("send", "sendall", "sendto", "recv", "recv_into", "recvfrom", "accept"):
+        _set(SimulatedSocket, name, native.with_points(getattr(SimulatedSocket, name)))
+    real = ctypes.CDLL.__init__
+
+    def wrap_c_functions() -> None:
+        for kind in escapes.c_function_classes():
+            if "__call__" not in vars(kind):
+                _set(kind, "__call__", native.with_points(escapes.call_c_function))
+
+    def load(*args: Any, **options: Any) -> None:
+        real(*args, **options)
+        wrap_c_functions()
+
+    _set(ctypes.CDLL, "__init__", load)
+    wrap_c_functions()
 
 
 def _keep_printing_real() -> None:

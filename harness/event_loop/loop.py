@@ -15,7 +15,7 @@ import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import Context, copy_context
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from operator import attrgetter
 from select import POLLIN, POLLOUT
 from types import CodeType
@@ -34,6 +34,7 @@ from .frames import (
     function_name,
     innermost_line,
     is_pool_worker,
+    line_and_library,
     program_lines,
     responsible_line,
 )
@@ -42,6 +43,7 @@ from .schedule import STALL
 from .scheduler import (
     NEVER,
     TASK_GROUP,
+    UNSCHEDULABLE,
     AbortKind,
     AbortReason,
     Deadlocked,
@@ -59,11 +61,16 @@ from .servers.sockets import RelayingNetwork, is_relayed, is_remote_server, unre
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 from .threaded import threads
+from .threaded.waking import LoopSleep
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _EAGER = getattr(asyncio, "eager_task_factory", None)
-_FORWARDING = [f"{__package__}.{name}" for name in ("files", "intercepting", "sqlite_commits")]
+_FORWARDING = [
+    f"{__package__}.{name}"
+    for name in ("files", "intercepting", "sqlite_commits", "escapes", "threaded.native")
+]
+_call_soon = vars(asyncio.BaseEventLoop)["_call_soon"]
 _SPINNING = 2000  # turns
 _NUMBER = re.compile(r"#\d+|(?<= job) \d+|(?<= thread) \d+")
 """The part of a label that tells the tasks, threads or jobs of one function apart."""
@@ -125,7 +132,13 @@ class SimulatedSelector(selectors.SelectSelector):
         return key
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        return self._loop.poll(self._ready)
+        loop = self._loop
+        if timeout != 0 and loop.threads.alive and loop.scheduler.chooser.schedule.rules > 1:
+            loop.sleep = LoopSleep(loop)
+        found = loop.poll(self._ready)
+        if loop.sleep is not None:  # After a deadlock it stays, to tell what the loop has missed.
+            loop.sleep.end()
+        return found
 
     def _ready(self) -> list[tuple[selectors.SelectorKey, int]]:
         return self.among(self._network.stirred)
@@ -158,6 +171,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _closed: bool
     _asyncgens: Any
     _task_factory: Any
+    sleep: LoopSleep | None = None
+    """Is set while the loop waits for its sockets and timers, if there are other threads."""
 
     def __init__(
         self,
@@ -281,9 +296,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 idler.limit = idler.limit or max(self.deadlines(), default=0) + 1
                 if next_timer < idler.limit:
                     continue
+            elif self.sleep is not None and self.sleep.first_miss:
+                return True  # Whoever waits would wake the loop, which is not idle then.
             self._idlers.remove(idler)
             if not idler.future.done():
                 idler.future.set_result(None)
+            if self.sleep is not None:
+                self.sleep.end(goes_first=False)  # The idler is to find its task blocked.
             return True
         return False
 
@@ -343,7 +362,23 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.durations[round(when - self.scheduler.now, 4)] = None
         if self.on_timer is not None:
             self.on_timer(when)
+        if self.sleep is not None and self.sleep.misses_call():
+            self.sleep.hide_timer(timer)
         return timer
+
+    def _call_soon(self, callback: Any, args: Any, context: Any) -> Any:
+        if self.sleep is None or not self.sleep.misses_call():
+            return _call_soon(self, callback, args, context)
+        handle = asyncio.Handle(callback, args, self, context)
+        self.sleep.callbacks.append(handle)
+        return handle
+
+    def stop(self) -> None:
+        """Stop after the next turn."""
+        if self.sleep is not None and self.sleep.misses_call():
+            self.sleep.is_stopped = True
+        else:
+            super().stop()
 
     def call_soon_threadsafe(self, callback: Any, *args: Any, **options: Any) -> Any:  # type: ignore[override]
         """Schedule a callback from a thread, which may be late."""
@@ -432,9 +467,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         raise asyncio.SendfileNotAvailableError
 
     def _make_self_pipe(self) -> None:
-        """Do nothing: the loop never sleeps."""
+        """Do nothing: a callback that is ready ends the loop's sleep."""
 
-    _close_self_pipe = _write_to_self = _make_self_pipe
+    _close_self_pipe = _make_self_pipe
+
+    def _write_to_self(self) -> None:
+        if self.sleep is not None and not self._ready:
+            _call_soon(self, int, (), Context())
 
     # -- endings -----------------------------------------------------------------------------------
 
@@ -447,12 +486,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         elif self.network.fds > FIRST_FD and _has_false_descriptor(error):
             line = innermost_line(list(traceback.walk_tb(error.__traceback__)))
             text = f"it needs a socket's real descriptor ({line})"
-            self.scheduler.end(AbortReason(AbortKind.ESCAPED, text))
+            self.scheduler.end(AbortReason(AbortKind.ESCAPED, text, UNSCHEDULABLE))
         elif not isinstance(error, RunAborted) and not _follows_a_death(error):
             if self.on_error is not None:
                 self.on_error(error)
                 return
             found = _described(who, error, handled=handled)
+            found = replace(found, details=(*found.details, *self.missed_calls()))
             is_usual = self.usual is None or found.signature in self.usual
             if self.unread is None or handled or isinstance(error, AssertionError) or not is_usual:
                 self.scheduler.end(found)
@@ -462,9 +502,15 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
         """End a run in which everything waits. An exception is the likelier cause."""
         self.find_unretrieved()
-        first = [f"{who} blocks the loop ({innermost_line(blocked)})"] if blocked else []
+        first = [f"{who} blocks the loop ({line_and_library(blocked)})"] if blocked else []
         waiting = self.threads.deadlock or (*first, *self.waiting())
-        self.scheduler.end(AbortReason(AbortKind.STUCK, "it waits for ever", "waits", waiting))
+        text = "; ".join(("it waits for ever", *self.missed_calls()))
+        self.scheduler.end(AbortReason(AbortKind.STUCK, text, "waits", waiting))
+
+    def missed_calls(self) -> list[str]:
+        """Describe the calls by other threads that the run's loops are sleeping through."""
+        sleeps = (loop.sleep for loop in (self.scheduler.loop, *self.loops))
+        return sorted(sleep.first_miss for sleep in sleeps if sleep and sleep.first_miss)
 
     def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped.
@@ -577,6 +623,7 @@ def _has_false_descriptor(error: BaseException) -> bool:
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     if not frames or frames[-1].f_globals["__name__"] == SimulatedNetwork.__module__:
         return False
+    frames = [frame for frame in frames if frame.f_globals.get("__name__") not in _FORWARDING]
     values = (value for frame in frames[-3:] for value in frame.f_locals.values())
     return any(type(v) is SimulatedSocket or (type(v) is int and v > FIRST_FD) for v in values)
 

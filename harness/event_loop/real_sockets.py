@@ -73,7 +73,8 @@ class _DescriptorWatch:
     def __call__(self, frame: FrameType, event: str, _: object) -> None:
         self.events_left -= 1
         if self.events_left < 0:
-            sys.setprofile(None)
+            if sys.getprofile() is self:  # Else the one that lays points calls it.
+                sys.setprofile(None)
         elif event != "c_call" and is_foreign(frame.f_code.co_filename):
             before = self._free
             self._free = self._lowest_free()

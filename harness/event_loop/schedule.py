@@ -16,6 +16,11 @@ CANCEL, RESET, PARTITION, CRASH, KILL, LOSS, LOST_ANSWER = FAULTS
 DEATHS = CRASH, KILL
 """The faults by which a host dies. Only in a crash does its disk FORGET anything."""
 FORGET = "forget"
+RULES = 2
+"""The version of the rules for threads. Points are numbered, so a schedule keeps its own rules.
+
+In version 1, native calls and the callbacks of futures are no points, and any call wakes a loop.
+"""
 
 
 @dataclass(frozen=True)
@@ -45,7 +50,8 @@ class Schedule:
     `seed` is for `random`. `wall` and `monotonic` are the clocks at the start; a `wall` of 0 is
     the real time. `faults` are those that were asked for, as `KIND` or `KIND=FUNCTION`; they say
     which tasks are hosts. With `lines`, every line of the program is a point at which threads can
-    change. If it is `stepwise`, they take turns by switches instead of delays.
+    change, and the lines of `libraries` count as the program's. If it is `stepwise`, threads take
+    turns by switches instead of delays.
     """
 
     decisions: tuple[ScheduleDecision, ...] = ()
@@ -55,6 +61,8 @@ class Schedule:
     monotonic: int = field(default_factory=lambda: math.ceil(time.monotonic()))
     lines: bool = False
     stepwise: bool = False
+    libraries: tuple[str, ...] = ()
+    rules: int = RULES
 
     @classmethod
     def fixed(cls, seed: int = 0) -> Self:
@@ -77,6 +85,7 @@ class Schedule:
             {k: v for k, v in asdict(decision).items() if v} for decision in self.decisions
         ]
         fields = {k: v for k, v in asdict(self).items() if v is not False}
+        fields["libraries"] = list(self.libraries)
         return {**fields, "faults": list(self.faults), "decisions": decisions}
 
     @classmethod
@@ -84,17 +93,23 @@ class Schedule:
         """The inverse of `document`. Raises ValueError."""
         try:
             decisions = tuple(ScheduleDecision(**entry) for entry in document["decisions"])
-            made = cls(**{**document, "decisions": decisions, "faults": (*document["faults"],)})
+            fields = {"rules": 1, **document, "decisions": decisions}
+            fields["faults"] = tuple(document["faults"])
+            fields["libraries"] = tuple(document.get("libraries", ()))
+            made = cls(**fields)
         except (KeyError, TypeError) as error:
             raise ValueError(f"a field is missing or unknown ({error})") from None
         texts = [
             *made.faults,
+            *made.libraries,
             *(text for decision in decisions for text in (decision.at, decision.target)),
         ]
         whole = [made.seed, made.wall, made.monotonic, *(decision.turns for decision in decisions)]
         whole += [decision.kept for decision in decisions]
         if not all(type(text) is str for text in texts):
-            raise ValueError("`at`, `target` and `faults` must be strings")
+            raise ValueError("`at`, `target`, `libraries` and `faults` must be strings")
+        if type(made.rules) is not int or not 1 <= made.rules <= RULES:
+            raise ValueError(f"its `rules` are {made.rules!r}; known are 1 to {RULES}")
         if not all(type(number) is int and 0 <= number < 1 << 63 for number in whole):
             raise ValueError("`seed`, the clocks, `turns` and `kept` must be whole numbers from 0")
         if not (type(made.lines) is type(made.stepwise) is bool):

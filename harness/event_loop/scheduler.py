@@ -15,7 +15,7 @@ from operator import attrgetter
 from random import Random
 from typing import Any, NoReturn
 
-from .frames import caller
+from .frames import caller, module_being_imported
 from .schedule import LOSS, Schedule, ScheduleDecision
 
 TICK = 1e-6
@@ -26,6 +26,8 @@ NEVER = 1e9
 """A timer that is this many seconds away does not fire."""
 UNNAMED = "it"
 """The name of a program that runs in no task."""
+UNSCHEDULABLE = "unschedulable"
+"""The signature of a run in which the program does something that cannot be scheduled."""
 _DUE = attrgetter("due")
 
 
@@ -342,5 +344,8 @@ class Scheduler:
 
     def escape(self, what: str) -> NoReturn:
         """End the run because the program does something that cannot be scheduled."""
-        self.end(AbortReason(AbortKind.ESCAPED, f"{what} ({caller()})"))
+        text = f"{what} ({caller()})"
+        if module := module_being_imported():
+            text += f" while it imports {module}; import that module before the run"
+        self.end(AbortReason(AbortKind.ESCAPED, text, UNSCHEDULABLE))
         raise RunAborted

@@ -431,7 +431,12 @@ class OmissionKind(BaseKind):
         "add the faults reset and lost-answer, which break them",
     )
     OWN_THREAD = _DOUBT, "{}", "set `threaded = True` in the adapter"
-    THREAD_SWITCHES = _LIMIT, "{}", "add --lines, or look for data races with another tool"
+    THREAD_SWITCHES = _LIMIT, "{}", "add --lines or --library, or use another tool for data races"
+    UNUSED_LIBRARY = (
+        _DOUBT,
+        "no line of {} ran while there were several threads",
+        "name a library that the threads use",
+    )
     UNFOLLOWED_WRITE = (
         _DOUBT,
         "crashes lost nothing of some files: {}",

@@ -97,6 +97,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     (
         r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",
         *("lifeline", "support.supervisor", "support.keeper", "implementations.batch"),
+        "harness.event_loop.escapes",  # It refuses them.
     ),
 )
 CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")

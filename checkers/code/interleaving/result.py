@@ -142,7 +142,7 @@ class Interleaving:
     """The result of `interleave`. It is true if nothing was found.
 
     1. `failure` has run twice alike, in new processes, and `saved` repeats it.
-    2. `obstacle` kept the program from being searched at all.
+    2. `obstacle` kept the program from being searched, at all or in some runs.
     3. `schedules` counts the runs, and `different` their different orders of events.
     4. `faults` counts the injected faults by kind. `omissions` are what the search left out.
     5. `coverage` tells how far the orders of the threads were all tried.

@@ -11,6 +11,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
+from functools import cache
 from typing import Any
 
 from ....harness.event_loop.loop import SimulatedLoop
@@ -23,7 +24,7 @@ from ....harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
-from ....harness.event_loop.threaded import switching
+from ....harness.event_loop.threaded import native, switching
 from ....support.stalls import OVERTIME, ending_within
 from ....traces.statements import StatementRow
 from .alarm import BLOCKING, SPINS, Alarm
@@ -78,6 +79,8 @@ class ScheduledRun:
     """True if the `rows` show a change of tasks that the `statements` cannot."""
     is_disconnected: bool = False
     """True if the error of a connection that a fault has broken ended the program."""
+    libraries: frozenset[str] = frozenset()
+    """The libraries that have run while there were several threads."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -217,6 +220,7 @@ def run(
         statements=table.statements.rows() if table else (),
         has_other_waits=table is not None and table.has_other_waits(),
         is_disconnected=is_disconnected,
+        libraries=frozenset(loop.threads.libraries.met),
     )
     with ending_within(max(limit - found.seconds, 0) + OVERTIME):
         loop.close()
@@ -225,10 +229,11 @@ def run(
 
 @contextmanager
 def _preempting(loop: SimulatedLoop) -> Iterator[None]:
-    """Let threads change at lines, and watch a plain function for a hang."""
+    """Let threads change at lines and native calls, and watch a plain function for a hang."""
     threads = loop.threads
     schedule = loop.scheduler.chooser.schedule
     outer = sys.gettrace()
+    profile = sys.getprofile()
     detect_hang = loop.before_turn
 
     def count_pass() -> None:
@@ -239,10 +244,14 @@ def _preempting(loop: SimulatedLoop) -> Iterator[None]:
 
     threads.on_pass = count_pass
     threads.tracer = lambda: switching.line_tracer(sys.gettrace(), every=schedule.lines)
+    if schedule.rules > 1:
+        threads.profiler = cache(native.call_profiler)
     try:
         yield
     finally:
         sys.settrace(outer)
+        if sys.getprofile() is not profile:
+            getattr(profile, "enable", lambda: sys.setprofile(profile))()  # as cProfile needs it
 
 
 def _judged(

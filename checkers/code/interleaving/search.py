@@ -13,7 +13,7 @@ import os
 import sys
 import warnings
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -34,7 +34,8 @@ from ....harness.event_loop.schedule import (
     Schedule,
     duration,
 )
-from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
+from ....harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
+from ....harness.event_loop.threaded.libraries import checked_libraries
 from ....harness.event_loop.threaded.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
@@ -87,6 +88,7 @@ def interleave(
     saved: SavedSchedule | None = None,
     fixed_clocks: bool = False,
     lines: bool = False,
+    libraries: Iterable[str] | None = None,
     preemptions: int | None = None,
     preemptive: bool = True,
     share: float | None = None,
@@ -98,6 +100,7 @@ def interleave(
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
     With `lines`, threads change between any two lines of the program. All their orders with up to
     that many `preemptions` come first; if it is not given, they get half of the time and the runs.
+    The lines of the `libraries` count as the program's.
     Unless it is `preemptive`, a thread runs until it blocks. With a `share` of a larger budget, the
     search and the shrinking get that many seconds each, and `time_limit` bounds only a single run.
     With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
@@ -110,6 +113,10 @@ def interleave(
         raise UsageError(f"preemptions is {preemptions!r}; it has to be a whole number from 0")
     start = Schedule.fixed() if fixed_clocks else Schedule()
     plain = replace(start, seed=seed * SEEDS, faults=tuple(faults), lines=bool(lines))
+    if saved is not None:
+        checked_libraries(saved.schedule.libraries)
+    elif libraries is not None:
+        plain = replace(plain, libraries=checked_libraries(libraries))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
     most = schedules or math.inf
@@ -176,6 +183,9 @@ class _ScheduleBatchResult:
     omissions: Counter[Omission] = field(default_factory=Counter)
     """Each with its number of runs; 0 if it is about the whole search."""
     functions: set[str] = field(default_factory=set)
+    libraries: set[str] = field(default_factory=set)
+    escape: AbortReason | None = None
+    """The first thing that the program has done, and that cannot be scheduled."""
     failed: ScheduledRun | None = None
     coverage: ThreadCoverage | None = None
 
@@ -188,6 +198,8 @@ class _ScheduleBatchResult:
         self.faults += other.faults
         self.omissions.update(other.omissions)  # it keeps those without a count
         self.functions |= other.functions
+        self.libraries |= other.libraries
+        self.escape = self.escape or other.escape
 
 
 @dataclass
@@ -305,8 +317,10 @@ class _ScheduleSearch:
             decision.kind for decision in found.schedule.decisions if decision.kind in FAULTS
         )
         tally.functions |= found.functions
+        tally.libraries |= found.libraries
         for line in found.threads[:1]:
-            where = "within a line or a library" if self.plain.lines else "at every line"
+            library = "another library" if self.plain.libraries else "a library"
+            where = f"within a line or {library}" if self.plain.lines else "at every line"
             how = f"threads do not change {where}" if self.preemptive else "it runs until it blocks"
             text = f"a thread starts at {line}; {how}"
             kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
@@ -329,6 +343,8 @@ class _ScheduleSearch:
             tally.omissions[OmissionKind.CUT_RUNS.of("were cut off", _text(found))] += 1
         elif found.ending is not None:
             tally.omissions[OmissionKind.ESCAPED_RUNS.of("escaped the loop", _text(found))] += 1
+            if found.ending.signature == UNSCHEDULABLE:
+                tally.escape = tally.escape or found.ending
         elif found.is_cut_short:
             text = "ended early, as a cancellation reached the main task"
             tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
@@ -586,6 +602,9 @@ class _ScheduleSearch:
         self, failure: ScheduledRun | None = None, obstacle: AbortReason | None = None
     ) -> Interleaving:
         tally = self.tally
+        named = self.plain.libraries
+        unsearched = tuple(sorted(tally.libraries - {*named}))
+        covered = tally.coverage and replace(tally.coverage, libraries=named, unsearched=unsearched)
         kinds = [fault.partition("=")[0] for fault in self.plain.faults]
         faults = {kind: tally.faults[kind] for kind in kinds}
         omissions = [omission for omission, runs in tally.omissions.items() if not runs][:_EXAMPLES]
@@ -596,6 +615,8 @@ class _ScheduleSearch:
                 omissions.append(OmissionKind.SAMPLE.of(slower))
             omissions += self._unreached()
             omissions += self._of_servers(faults) if self.is_alone else ()
+            omissions += OmissionKind.UNUSED_LIBRARY.each(sorted({*named} - tally.libraries))
+            obstacle = tally.escape if self.is_alone else None
         elif failure is not None:  # where else threads might change no longer matters
             omissions = [
                 omission
@@ -617,7 +638,7 @@ class _ScheduleSearch:
             max_delay=self.max_delay or MAX_DELAY,
             faults=faults,
             omissions=as_limits(omissions) if failure else tuple(omissions),
-            coverage=None if failure or obstacle else tally.coverage,
+            coverage=None if failure or obstacle else covered,
             first=self.first,
             trivial=tally.trivial,
         )

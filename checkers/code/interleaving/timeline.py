@@ -13,14 +13,22 @@ from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ....harness.event_loop.frames import Line, await_stack, is_own, program_lines, thread_stack
+from ....harness.event_loop.frames import (
+    Line,
+    await_stack,
+    is_database_frame,
+    library_lines,
+    program_lines,
+    thread_stack,
+)
 from ....harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_name
 from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
 from ....harness.event_loop.servers.recording import StatementRecorder
 from ....harness.event_loop.threaded.threads import ScheduledThread
-from ....harness.user_errors import place
+from ....harness.user_errors import place_in_package
 
 _KEPT = 5000
+_LIBRARY_ROWS = 3  # in one stretch
 
 
 class TimelineRow(NamedTuple):
@@ -93,7 +101,7 @@ class TimelineRecorder:
             threading.settrace(before[1])
 
     def _entered(self, frame: FrameType, *_: Any) -> Any:
-        return self._line if self.open and is_own(frame.f_code.co_filename) else None
+        return self._line if self.open and self._loop.threads.libraries.has_points(frame) else None
 
     def _line(self, frame: FrameType, event: str, arg: Any) -> Any:
         leaves = self._last is not None and _source(frame, frame.f_lineno).startswith(_BLOCKS)
@@ -125,7 +133,7 @@ class TimelineRecorder:
         who, service = name or thread.label, self._loop.threads.service
         while service is not None and self._last and self.rows and self.rows[-1].who == who:
             self.rows.pop()  # it has only stopped for a moment that nobody used
-        self._stretch(began, who, thread.stack())
+        self._stretch(began, who, thread.stack(), is_thread=True)
         self.rows += self._preemption
         self._preemption, self._began = [], self._scheduler.now
 
@@ -134,11 +142,26 @@ class TimelineRecorder:
         if self._moved:
             task = self._task
             who = task_name(task) if isinstance(task, asyncio.Task) else "callback"
-            self._stretch(self._began, who, thread_stack(sys._getframe()))
+            is_thread = bool(self._loop.threads.alive)
+            self._stretch(self._began, who, thread_stack(sys._getframe()), is_thread=is_thread)
 
-    def _stretch(self, began: float, who: str, waits: list[Line]) -> None:
+    def _library_lines(self, waits: list[Line]) -> list[Line]:
+        """The innermost lines of a library, unless the table of statements stands for them."""
+        lines = library_lines(waits)
+        if named := [line for line in lines if self._loop.threads.libraries.is_named(line[0])]:
+            return [line for line in named if line[0] in self._moved][-_LIBRARY_ROWS:]
+        if self._loop.servers.is_used and any(is_database_frame(frame) for frame, _ in lines):
+            return []
+        return lines[-1:] if self._moved or self._preemption else []
+
+    def _stretch(
+        self, began: float, who: str, waits: list[Line], *, is_thread: bool = False
+    ) -> None:
         lines = [one for one in program_lines(waits) if one[0] in self._moved]
         shown = lines or ([self._last] if self._last else [])
+        if is_thread and (inner := self._library_lines(waits)):
+            own = lines or program_lines(shown)
+            shown = [*own, *inner]
         for depth, (frame, line) in enumerate(
             shown if self.open and not self._scheduler.fault_free else ()
         ):
@@ -187,5 +210,5 @@ def table_lines(rows: Sequence[TimelineRow], width: int, most: int = 60) -> Iter
 
 
 def _cells(row: TimelineRow, *, with_file: bool) -> tuple[str, str, str]:
-    where = place(row.file, row.line) if with_file and row.who else str(row.line or "")
+    where = place_in_package(row.file, row.line) if with_file and row.who else str(row.line or "")
     return ("", "", where) if row.depth else (f"{row.time:.3f}", row.who[-32:], where)

@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from importlib.machinery import ModuleSpec
 from typing import Any
 
-from . import anyio, asyncpg, django, pools, psycopg2, psycopg3, sqlalchemy
+from . import anyio, asyncpg, django, pools, psycopg2, psycopg3, sqlalchemy, uvloop
 from .runs import Changes
 
 _CHANGES: dict[str, Callable[[Any], Changes]] = {
@@ -24,6 +24,7 @@ _CHANGES: dict[str, Callable[[Any], Changes]] = {
     "django.utils.asyncio": django.guard_changes,
     "anyio._backends._asyncio": anyio.changes,
     "asgiref.sync": django.asgiref_changes,
+    "uvloop": uvloop.changes,
 }
 """For a library's module, the function of this package that lists its `Changes`."""
 

@@ -103,7 +103,8 @@ class StepwiseOrder:
             return usual
         text = f"{decision.target} runs before {usual.label}"
         if goes_on:
-            text = f"{usual.label} is preempted ({caller()}), and {decision.target} runs"
+            line = caller(with_library=True)
+            text = f"{usual.label} is preempted ({line}), and {decision.target} runs"
         scheduler.take(decision, text)
         scheduler.happened(f"{key} {decision.target}")
         return others[decision.target]

@@ -1,8 +1,9 @@
 """The points at which a thread that could go on may give way to another.
 
-They lie before and after each operation on a lock, condition, event, queue or future, and before
-the program's lines that change something, or before all its lines. Such a line has another point
-where a function of the program returns to it. A point without a decision leaves no mark on the run.
+They lie before and after each operation on a lock, condition, event, queue or future, before each
+callback of a future, and before the program's lines that change something, or before all its lines.
+Such a line has another point where a function of the program returns to it. `native` has further
+points. A point without a decision leaves no mark on the run.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ from .tracing import LAYS_POINTS
 
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
 """The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""
+_invoke = vars(Future)["_invoke_callbacks"]
 _LOCK = "acquire release __enter__ __exit__"
 _QUEUE = "put get put_nowait get_nowait empty qsize"
 _OPERATIONS: dict[type, str] = {
@@ -129,6 +131,27 @@ def operations() -> Iterator[tuple[type, str, Any]]:
     for owner, names in _OPERATIONS.items():
         for name in names.split():
             yield owner, name, _with_points(getattr(owner, name), owner)
+    yield Future, "_invoke_callbacks", _invoke_callbacks
+
+
+class _Callbacks(list[Any]):
+    """The callbacks of a future. It has woken its waiters, who can overtake each of them."""
+
+    def __iter__(self) -> Iterator[Any]:
+        for callback in super().__iter__():
+            if getattr(callback, "__module__", "") != "asyncio.futures":  # That one is a waiter.
+                local.threads.point(is_moment=False)
+            yield callback
+
+
+def _invoke_callbacks(future: Any) -> None:
+    callbacks = future._done_callbacks
+    if here.scheduler is not None and here.scheduler.chooser.schedule.rules > 1:
+        future._done_callbacks = _Callbacks(callbacks)
+    try:
+        _invoke(future)
+    finally:
+        future._done_callbacks = callbacks
 
 
 def _with_points(real: Any, owner: type) -> Any:
@@ -147,7 +170,7 @@ def _with_points(real: Any, owner: type) -> Any:
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
             return real(*args, **options)
-        if owner not in _QUEUES and _is_servers_library(sys._getframe(1), threads):
+        if owner not in _QUEUES and is_servers_library(sys._getframe(1), threads):
             result = real(*args, **options)
             if _frees_connection(args[0], real.__name__, threads):
                 threads.point()
@@ -160,13 +183,15 @@ def _with_points(real: Any, owner: type) -> Any:
     return operation
 
 
-def _is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:
+def is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:
     """True within a driver or an ORM on a real server, where the round trips are the points.
 
     An ORM counts before it connects, since it takes many locks only in a process's first run.
     Its backend alone does not tell: Alembic imports that for SQLite too.
     """
     module = frame.f_globals.get("__name__", "")
+    if threads.libraries.is_named(frame):
+        return False
     if threads.scheduler.loop.servers.is_used and is_database_library(module):
         return not is_own(frame.f_code.co_filename)
     return _backend_of(module) in sys.modules and any(map(sys.modules.get, _POSTGRES_DRIVERS))
@@ -191,9 +216,12 @@ def _frees_connection(lock: object, operation: str, threads: ThreadScheduler) ->
 def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], Any]:
     """A trace function with points at lines. It also serves an `outer` one that is Python's."""
     outer = outer if inspect.ismethod(outer) else None
+    threads = local.threads
+    libraries = threads.libraries
+    is_main = local.thread is None
 
     def points(code: CodeType) -> frozenset[int | None]:
-        service = local.threads.service
+        service = threads.service
         if service is not None and code.co_qualname.startswith(service.atomic):
             return frozenset()
         return _lines(code, code.co_filename, every=every or service is not None)
@@ -201,16 +229,16 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
     def entered(frame: FrameType, event: str, arg: Any) -> Any:
         inner = outer and outer(frame, event, arg)
         code = frame.f_code
-        if not (is_own(code.co_filename) or id(code) in _REWRITING):
-            return inner
-        return of_program(frame, inner)
+        if not is_foreign(code.co_filename):
+            return of_program(frame, inner) if id(code) in _REWRITING else inner
+        if threads.alive and not threads.is_importing:
+            libraries.note(frame, is_main=is_main)
+        return of_program(frame, inner) if libraries.has_points(frame) else inner
 
     def of_program(frame: FrameType, inner: Any) -> Any:
         lines = points(frame.f_code)
         back = frame.f_back
-        is_within = (
-            back and is_own(back.f_code.co_filename) and back.f_lineno in points(back.f_code)
-        )
+        is_within = back and libraries.has_points(back) and back.f_lineno in points(back.f_code)
         if not (lines or is_within):
             return inner
 

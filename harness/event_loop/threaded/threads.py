@@ -31,6 +31,7 @@ from ..frames import (
     function_name,
     innermost_line,
     is_pool_worker,
+    line_and_library,
     program_lines,
     responsible_line,
     thread_stack,
@@ -47,6 +48,7 @@ from ..scheduler import (
     here,
     unscheduled,
 )
+from .libraries import Libraries
 from .stepwise import Contender, StepwiseOrder
 from .tracing import untraced
 
@@ -122,6 +124,9 @@ class ThreadScheduler:
         self.tracer: Callable[[], Any] | None = None
         """Makes the trace function that lays points at the lines of this thread. Without it, there
         are no points."""
+        self.profiler: Callable[[Any], Any] | None = None
+        """Extends a profile function by points around native calls."""
+        self.libraries = Libraries(scheduler.chooser.schedule.libraries)
         is_stepwise = scheduler.chooser.schedule.stepwise
         self.stepwise = StepwiseOrder(scheduler, self.alive.values()) if is_stepwise else None
         self.points = self.streak = 0
@@ -193,7 +198,8 @@ class ThreadScheduler:
         who = Contender.label if thread is None else thread.label
         key = scheduler.numbered(f"{who} point ")
         if (decision := scheduler.chooser.point(key, thread is None)) is not None:
-            scheduler.take(decision, f"{who} is preempted ({caller()}), and goes on")
+            line = caller(with_library=True)
+            scheduler.take(decision, f"{who} is preempted ({line}), and goes on")
         elif self.streak > _SLICE:
             late = min((event.due for event in scheduler.pending), default=0) - scheduler.now
             decision = ScheduleDecision(key, LATE, max(late, 0.001))
@@ -223,14 +229,16 @@ class ThreadScheduler:
             for frame, _ in thread_stack(sys._getframe()):
                 frame.f_trace = entered(frame, "call", None)
             sys.settrace(entered)
+            if self.profiler is not None and self.service is None:
+                sys.setprofile(self.profiler(sys.getprofile()))
 
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
         busy = (thread for thread in self.alive.values() if thread.name and not thread.is_held)
         busy = (thread for thread in busy if not is_pool_worker(thread.stack()))
-        line = caller() if self.is_plain and self.is_main_waiting else IN_PYTHON
+        line = caller(with_library=True) if self.is_plain and self.is_main_waiting else IN_PYTHON
         main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
-        return [*main, *(f"{thread.name} ({innermost_line(thread.stack())})" for thread in busy)]
+        return [*main, *(f"{thread.name} ({line_and_library(thread.stack())})" for thread in busy)]
 
     def find_unretrieved(self) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
@@ -384,6 +392,9 @@ class ScheduledThread(Contender):
         of_all = threading.getprofile()
         if service is not None:
             sys.setprofile(service.profile or of_all)
+        elif self.threads.profiler is not None:
+            if (profile := self.threads.profiler(of_all)) is not sys.getprofile():
+                sys.setprofile(profile)
         elif of_all is not None:
             sys.setprofile(of_all)
 
@@ -632,9 +643,10 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         if hasattr(real, "_target"):
             vars(real)["_target"] = scheduler.faults.hosted_call(real._target)
     is_plain = threads.is_plain and asyncio._get_running_loop() is None
-    if local.thread is None and (is_plain or threads.stepwise or scheduler.chooser.schedule.lines):
-        threads.trace_main()  # for coroutines, it would slow down every run
+    is_asked = scheduler.chooser.schedule.lines or threads.libraries.named
     _begin(ScheduledThread(threads, real, name))
+    if local.thread is None and (is_plain or threads.stepwise or is_asked):
+        threads.trace_main()  # for coroutines, it would slow down every run
 
 
 def _begin(thread: ScheduledThread) -> None:

@@ -13,6 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from ...user_errors import is_own
 from ..scheduler import here
+from .libraries import covering_names
 
 __tracebackhide__ = True  # for pytest
 
@@ -27,10 +28,11 @@ _suspend = _OF_STATE(("PyThreadState_EnterTracing", ctypes.pythonapi))
 _resume = _OF_STATE(("PyThreadState_LeaveTracing", ctypes.pythonapi))
 
 
-def untraced(function: Callable[P, T]) -> Callable[P, T]:
+def untraced(function: Callable[P, T], module: str = "") -> Callable[P, T]:
     """Hide a function, and all that it calls, from line tracing once a run uses a server.
 
     It must not switch greenlets. A debugger or a coverage tool that traces alone still sees it.
+    It stays traced if the user has named its `module` as a library.
     """
 
     @wraps(function)
@@ -38,6 +40,8 @@ def untraced(function: Callable[P, T]) -> Callable[P, T]:
         scheduler = here.scheduler
         is_traced = hasattr(sys.gettrace(), LAYS_POINTS)
         if not (is_traced and scheduler and scheduler.loop.servers.is_used):
+            return function(*args, **options)
+        if module and covering_names(module, scheduler.chooser.schedule.libraries):
             return function(*args, **options)
         state = _thread_state()
         try:
@@ -53,4 +57,4 @@ def untraced_method(kind: type, name: str, method: Any = None) -> tuple[type, st
     """The change that hides a driver's method, or its stand-in, unless the driver is under test."""
     method = method or getattr(kind, name)
     is_tested = is_own(sys.modules[kind.__module__].__file__ or "")
-    return kind, name, method if is_tested else untraced(method)
+    return kind, name, method if is_tested else untraced(method, kind.__module__)

@@ -46,6 +46,7 @@ PLAIN = (
     "\nnot scheduled: it starts a subprocess (test_it.py:",
     "doubt: even without delays, _fails#1 raised KeyError",
     "the marker interleave takes only",
+    "unknown library 'no_such_library'",
     "the file was not synced",
 )
 RARE = "1 skipped", "typo was never started as a task", " is cancelled (", " is preempted ("

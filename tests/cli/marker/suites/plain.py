@@ -116,6 +116,10 @@ def test_subprocess_failed():
     os.system("true")
 
 
+@pytest.mark.interleave(libraries=["no_such_library"])
+def test_unknown_library_failed(): ...
+
+
 @pytest.mark.interleave(speed=3)
 async def test_misused_failed(): ...
 
