@@ -11,6 +11,7 @@ import asyncio
 import ctypes
 import gc
 import inspect
+import logging
 import os
 import queue
 import random
@@ -145,6 +146,7 @@ def _install() -> None:
         _set(owner, name, _routed(getattr(owner, name), virtual))
     for owner, name, operation in switching.operations():
         _set(owner, name, operation)
+    _set(logging.Logger, "handle", native.log_with_point(logging.Logger.handle))
     # Seeded runs draw the same names, and newer Pythons give up after 20 that are taken.
     _set(tempfile, "TMP_MAX", max(tempfile.TMP_MAX, 1 << 18))
     _set(random, "seed", vars(random)["_inst"].seed)

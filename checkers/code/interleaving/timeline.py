@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
+from traceback import walk_tb
 from types import FrameType
 from typing import Any, NamedTuple
 
@@ -25,7 +26,7 @@ from ....harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_n
 from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
 from ....harness.event_loop.servers.recording import StatementRecorder
 from ....harness.event_loop.threaded.threads import ScheduledThread
-from ....harness.user_errors import place_in_package
+from ....harness.user_errors import is_own, place_in_package
 
 _KEPT = 5000
 _LIBRARY_ROWS = 3  # in one stretch
@@ -66,6 +67,8 @@ class TimelineRecorder:
         self._moved: set[FrameType] = set()
         self._last: Line | None = None
         self._preemption: list[TimelineRow] = []
+        self._raised: dict[str, list[Line]] = {}
+        """The last traceback of each class of exception in this stretch."""
         self._task: object = None
         self._began = 0.0
         """The time at which the loop's thread last went on."""
@@ -106,11 +109,19 @@ class TimelineRecorder:
     def _line(self, frame: FrameType, event: str, arg: Any) -> Any:
         leaves = self._last is not None and _source(frame, frame.f_lineno).startswith(_BLOCKS)
         arrives = event == "exception" and self._last is None and arg[0] is not StopIteration
-        if arrives or (event == "line" and not leaves):
+        if (arrives or (event == "line" and not leaves)) and not self._is_within_last(frame):
             self._last = frame, frame.f_lineno
+        if event == "exception" and self._loop.threads.libraries.named:
+            self._raised[arg[0].__name__] = [*walk_tb(arg[2])]
         if event == "line":
             self._moved.add(frame)
         return self._line
+
+    def _is_within_last(self, frame: FrameType) -> bool:
+        """True for a library's frame after a line of the program, which says more."""
+        if self._last is None or is_own(frame.f_code.co_filename):
+            return False
+        return is_own(self._last[0].f_code.co_filename)
 
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
         task = self._task = getattr(handle._callback, "__self__", None)
@@ -147,7 +158,8 @@ class TimelineRecorder:
 
     def _library_lines(self, waits: list[Line]) -> list[Line]:
         """The innermost lines of a library, unless the table of statements stands for them."""
-        lines = library_lines(waits)
+        ending = self._scheduler.ending
+        lines = library_lines(self._raised.get(ending.exception, waits) if ending else waits)
         if named := [line for line in lines if self._loop.threads.libraries.is_named(line[0])]:
             return [line for line in named if line[0] in self._moved][-_LIBRARY_ROWS:]
         if self._loop.servers.is_used and any(is_database_frame(frame) for frame, _ in lines):
@@ -170,6 +182,7 @@ class TimelineRecorder:
                 TimelineRow(began - self._scheduler.began, who, file, line, text, depth)
             )
         self._moved, self._last = set(), None
+        self._raised.clear()
 
     def _decided(self, decision: ScheduleDecision, subject: str) -> None:
         time = self._scheduler.now - self._scheduler.began

@@ -1,5 +1,5 @@
 """Threads under the scheduler.
 
-`threads` runs one at a time, `switching` lays the points at which they can change, and `stepwise`
-chooses among them while all their orders are tried.
+`threads` runs one at a time, `switching` and `native` lay the points at which they can change, and
+`stepwise` chooses among them while all their orders are tried.
 """

@@ -11,7 +11,7 @@ from types import FrameType
 
 from ....support.errors import UsageError
 from ....support.suggestions import brief, suggestion
-from ...user_errors import is_foreign, is_own, is_quorates
+from ...user_errors import is_foreign, is_own
 from ..frames import is_tools_frame, is_within_run, module_of
 
 
@@ -71,7 +71,7 @@ def _require_library(name: str) -> None:
         imported = [module for module in sys.modules if module not in sys.stdlib_module_names]
         advice = suggestion(name.lower(), imported, cutoff=0.8) or "name it as for `import`"
         raise UsageError(f"unknown library {brief(name)!r}; {advice}")
-    if name.partition(".")[0] in sys.stdlib_module_names or is_quorates(spec.origin or ""):
+    if name.partition(".")[0] in (*sys.stdlib_module_names, "quorate"):
         raise UsageError(f"threads cannot change inside {name}: it is part of Python or of Quorate")
     if isinstance(spec.loader, ExtensionFileLoader):
         raise UsageError(f"threads cannot change inside {name}: it is native code")

@@ -17,7 +17,7 @@ from types import ClassMethodDescriptorType, FrameType, MethodDescriptorType, Mo
 from typing import Any
 
 from ...user_errors import is_foreign
-from ..frames import is_tools_frame, module_of
+from ..frames import calling_frames, is_tools_frame, module_of
 from ..scheduler import here
 from .switching import is_servers_library
 from .threads import ThreadScheduler, local
@@ -69,6 +69,21 @@ def with_points(function: Callable[..., Any], *, depth: int = 1) -> Callable[...
             native_point(local.threads)
 
     return call
+
+
+def log_with_point(real: Callable[..., None]) -> Callable[..., None]:
+    """Wrap `Logger.handle`. One point stands for the writes of all handlers."""
+
+    @wraps(real)
+    def handle(*args: Any, **options: Any) -> None:
+        if _has_rivals():
+            callers = calling_frames(sys._getframe(1))
+            caller = next((frame for frame in callers if module_of(frame) != "logging"), None)
+            if _is_point(caller, in_any_library=False):
+                native_point(local.threads)
+        real(*args, **options)
+
+    return handle
 
 
 def call_profiler(outer: Any) -> Callable[[FrameType, str, Any], None]:

@@ -47,6 +47,7 @@ def test_nothing_found_is_inconclusive_and_counted(quorate):
         ([PROGRAMS], "is not FILE.py:FUNCTION"),
         ([f"{PROGRAMS}:Client"], "is not an `async def`"),
         ([f"{PROGRAMS}:_shop"], "must run without arguments"),
+        ([f"{PROGRAMS}:sold_once", "--library", "no_such"], "unknown library 'no_such'"),
         ([f"{PROGRAMS}:sold_once", "--with", "-r x"], "--with takes NAME==VERSION"),
         ([f"{PROGRAMS}:sold_once", "--schedule", PROGRAMS], "is not a saved schedule"),
     ],
@@ -85,6 +86,8 @@ PUBLIC = [
     ("with_aiohttp.py:all_served", "aiohttp==3.10.10", "aiohttp==3.10.11"),
     ("with_aiorwlock.py:all_served", "aiorwlock==1.2.0", "aiorwlock==1.5.1"),
     ("with_httpcore.py:all_served", "httpcore[asyncio]==1.0.9", None),
+    ("with_sqlalchemy.py:initialized_first", "sqlalchemy==1.4.10", "sqlalchemy==1.4.11"),
+    ("with_cachetools.py:expiring --library=cachetools", "cachetools==5.3.1", None),
 ]
 
 
@@ -95,7 +98,8 @@ PUBLIC = [
 def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
     monkeypatch.setenv("PYTHONHASHSEED", "0")  # The command would start again with it.
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
-    command += [HERE / "libraries" / program, "--time-limit=100"]
+    function, *options = program.split()
+    command += [HERE / "libraries" / function, *options, "--time-limit=100"]
     for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)

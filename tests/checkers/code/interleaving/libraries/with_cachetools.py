@@ -1,6 +1,6 @@
 import threading
 
-from cachetools import LRUCache, cached
+from cachetools import LRUCache, TTLCache, cached
 
 from .workload import in_threads
 
@@ -19,3 +19,21 @@ def computed_once():
     in_threads(client, client)
     assert sorted(calls) == ["a", "b"]
     assert load.cache_info()[:2] == (2, 2)
+
+
+def expiring(lock=None):
+    now = 0
+
+    @cached(TTLCache(1, ttl=10, timer=lambda: now), lock=lock)
+    def settings():
+        return "loaded"
+
+    settings()
+    now = 20
+    in_threads(settings, settings)
+    now = 40
+    settings()
+
+
+def expiring_with_a_lock():
+    expiring(threading.Lock())
