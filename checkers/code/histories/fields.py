@@ -14,6 +14,14 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
+from .decimals import (
+    are_decimals,
+    decimal_value,
+    grouped_by_points,
+    has_comma,
+    times_with_points,
+    with_point,
+)
 from .edn import BadLineError
 from .limits import HistoryBudget
 from .times import AMBIGUOUS, ambiguous_row, time_of, unlike_times
@@ -81,6 +89,8 @@ class HistoryReading:
     """The other fields."""
     order: str = "line"
     remarks: list[str] = field(default_factory=list)
+    separator: str | None = None
+    """The sign between the cells of CSV."""
 
     @property
     def is_news(self) -> bool:
@@ -128,6 +138,16 @@ def _word(name: str) -> str:
     plain = re.sub(r"[\W_]", "", name.lower())
     stems = (plain[:size] for size in range(min(len(plain), 10), 1, -1))
     return next((x for x in stems if x in _WORDS and _has_suffix(plain, x)), plain)
+
+
+def is_usual_name(name: str) -> bool:
+    """True if a field of this name gets a role without being asked to."""
+    return _word(name) in _WORDS
+
+
+def is_type(text: str) -> bool:
+    """True for `invoke`, `ok` and the other types of events, in any spelling."""
+    return _kind(text) is not None
 
 
 def _has_suffix(plain: str, stem: str) -> bool:
@@ -309,6 +329,7 @@ class FieldTable:
         counts = [
             kind == "invoke" or kind == "ok" or (is_whole and kind != "fault") for kind in kinds
         ]
+        self._read_decimal_values()
         f, key, value = self._take("f"), self._take("key"), self._take("value")
         if not has_own_names:
             spelled = {x: _SPELLINGS.get(x.lower(), x.lower()) for x in set(f) if type(x) is str}
@@ -379,11 +400,22 @@ class FieldTable:
             if column is self._columns.get("time"):
                 return any(one is not None for one in compress(column, counts))
             with suppress(ValueError):
-                time_of(next(compress(column, counts), None))
+                first = next(compress(column, counts), None)
+                time_of(with_point(first) if self._reading.separator else first)
                 return None not in compress(column, counts)
             return False
 
         return self._take("time", fits)
+
+    def _read_decimal_values(self) -> None:
+        """Read the decimal commas of values. A table with commas between its cells has none."""
+        if self._reading.separator in (None, ","):
+            return
+        names = [*self._names("value"), *self._names("result")]
+        if are_decimals(chain.from_iterable(self._columns[name] for name in names)):
+            self._reading.remarks.append("decimal commas in values")
+            for name in names:
+                self._columns[name] = list(map(decimal_value, self._columns[name]))
 
     def _name_the_rest(
         self, counts: Sequence[bool], calls: Sequence[bool], process: Column, kinds: Column
@@ -426,7 +458,9 @@ class FieldTable:
                 role = "call" if whole.time[row] is None else "return"
                 raise self._missing(f"no time of the {role}", role, row)
         ends = [end if kind == "ok" else None for kind, end in zip(whole.type, ends, strict=True)]
-        both = whole.time + ends
+        both = with_decimal_points(
+            whole.time + ends, [*whole.line] * 2, self._reading, self.omissions
+        )
         endings = (_ending(self._reading.fields[role][0]) for role in ("call", "return"))
         units = [_NANOSECONDS.get(one[2], 0) if one else 0 for one in endings]
         if all(units) and units[0] != units[1]:
@@ -460,6 +494,18 @@ class FieldTable:
 
 def _are_types(column: Column) -> bool:
     return any(map(_kind, column)) and all(one is None or _kind(one) for one in column)
+
+
+def with_decimal_points(
+    times: Column, lines: Sequence[int], reading: HistoryReading, doubts: list[Omission]
+) -> Column:
+    """The times of a table without decimal commas, which it remarks on. Raises BadLineError."""
+    if reading.separator == ";" and (unlike := grouped_by_points(times)):
+        doubts.append(OmissionKind.MIXED_TIMES.of(" and ".join(map(str, unlike))))
+    if not reading.separator or not any(map(has_comma, times)):
+        return times
+    reading.remarks.append("decimal commas in times")
+    return times_with_points(times, lines)
 
 
 def parsed_times(

@@ -17,7 +17,14 @@ from .edn import BadLineError
 from .fields import ASKING as ASKING
 from .fields import NEXT_FILE as NEXT_FILE
 from .fields import Event as Event
-from .fields import EventColumns, Fields, FieldTable, HistoryReading, parsed_times
+from .fields import (
+    EventColumns,
+    Fields,
+    FieldTable,
+    HistoryReading,
+    parsed_times,
+    with_decimal_points,
+)
 from .limits import HistoryBudget
 from .times import AMBIGUOUS, ambiguous_row, in_turn, overlapping
 from .values import named, shown
@@ -134,6 +141,12 @@ class History:
         """The error for the event at a position."""
         return self.error((self.places or self.lines)[at], message)
 
+    def require_processes(self, claim: str) -> None:
+        """Raise UsageError if nothing tells the processes apart, which a claim is about."""
+        if self.reading and "process" not in self.reading.fields and not self.files:
+            problem = f"{claim} needs processes: --field process=NAME names them"
+            raise UsageError(f"{self.name}: {problem}")
+
     def fill(
         self,
         events: Iterable[Event],
@@ -210,7 +223,8 @@ class _Pairing:
             return
         self._reading.order = "time"
         if "return" not in fields:
-            events.time = parsed_times(events.time, events.line, self._budget, history.omissions)
+            times = with_decimal_points(events.time, events.line, self._reading, history.omissions)
+            events.time = parsed_times(times, events.line, self._budget, history.omissions)
         rows = self._by_time(order)
         has_ties = len(set(events.time)) < len(events.time)
         rows = self._in_any_files(rows, has_ties=has_ties)

@@ -14,14 +14,14 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import lru_cache
 from itertools import chain, count, islice
 from os import PathLike, fspath
-from typing import Any, BinaryIO, TextIO, cast
+from typing import Any, BinaryIO, NamedTuple, TextIO, cast
 
 from ....support.errors import UsageError
 from ....support.files import decoded
 from ....support.omissions import OmissionKind
 from . import edn
 from .edn import BadLineError
-from .fields import Event, Fields, HistoryReading
+from .fields import Event, Fields, HistoryReading, is_type, is_usual_name, mapped_names
 from .history import NEXT_FILE, History
 from .limits import HistoryBudget
 from .values import float_of
@@ -38,8 +38,11 @@ _LIKE_LOGGED = re.compile(
 _LOG_FORM = "a line of a log ends in process, :type, :f and value, as in `0 :invoke :write 3`"
 _FORMS = "JSON, EDN, CSV with a header, or Jepsen's log; also in gzip"
 _NO_EVENT = f"not an event (allowed: {_FORMS})"
-_HEADER = re.compile(r'"?[^\W\d]?[\w :.@-]{0,60}+"?([,;\t|])(?: ?"?[\w :.@-]{1,60}+"?\1?){2,}+')
-_ABOVE_CSV = re.compile(r"#|sep=.$|\s*$")
+_NAMES = re.compile(r'"?[^\W\d]?[\w :.@-]{0,60}+"?([,;\t|])(?: ?"?[\w :.@-]{1,60}+"?\1?){2,}+')
+_ABOVE_CSV = re.compile(r'#|"?sep=."?\s*$|[\s,;|]*$')
+_NUMBER = re.compile(r"[+-]?\d[\d.,]*")
+_MOST_ABOVE = 50
+_LONGEST_HEADER = 4000
 _BLANK = re.compile(r"[\s,]*+")
 _CELLS = {"": None, "nil": None, "None": None, "NULL": None, "True": True, "False": False}
 _CELLS |= {"TRUE": True, "FALSE": False}
@@ -68,12 +71,13 @@ def read_history(
         history.files, order = names, order or "time"
     forms: dict[str, None] = {}
     reading = history.reading = HistoryReading()
+    mapped = set(chain.from_iterable(mapped_names(fields).values()))
 
     def events() -> Generator[Event, None, None]:
         for at, (one, name) in enumerate(zip(files, names, strict=True)):
             with _opened(one, name) as (text, packing):
                 try:
-                    form, found = _events(_LineReader(text, budget))
+                    form, found = _events(_LineReader(text, budget), reading, mapped)
                     forms[form + packing] = None
                     reading.form = " and ".join(forms)
                     yield from ((at * NEXT_FILE + n, x) for n, x in found) if at else found
@@ -150,7 +154,9 @@ def _leave_out(history: History, error: BadLineError, file: int, *, drop: bool) 
     history.omissions.append(OmissionKind.CUT_LINE.of(f"{error.line}{which}"))
 
 
-def _events(lines: _LineReader) -> tuple[str, Iterator[Event]]:
+def _events(
+    lines: _LineReader, reading: HistoryReading, mapped: Collection[str]
+) -> tuple[str, Iterator[Event]]:
     """The name of a file's form, and its events."""
     blocks, first, start = lines.blocks(), [], ""
     for block in blocks:
@@ -163,17 +169,25 @@ def _events(lines: _LineReader) -> tuple[str, Iterator[Event]]:
         return "JSON", _json_document("\n".join(chain.from_iterable(blocks)))
     if re.match(r"""\{\s*["']""", start):
         return "JSON lines", _json(blocks)
-    if re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
+    header = _find_header(first, mapped)
+    if header and any(map(_LOGGED.search, [start, *first] if header.above else [start])):
+        header = None
+    # Rows with an empty first cell look like comments of EDN, and a title may look like a tag.
+    is_table = header and header.known and "{" not in start
+    if not is_table and re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
         return "EDN", edn.events(chain.from_iterable(blocks))
     has_map = re.search(r'^\{(":?|:)(process|type|index)', start, re.MULTILINE)
     if has_map and not _LOGGED.search(start):
         raise BadLineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
-    above = next((at for at, one in enumerate(first) if not _ABOVE_CSV.match(one)), 0)
-    header = _HEADER.fullmatch(first[above].strip()[:4000])
-    if header and not _LOGGED.search(start):
-        return "CSV", _csv(
-            islice(chain.from_iterable(blocks), above, None), above, header[1], lines
-        )
+    if header:
+        if reading.separator in (None, ","):
+            reading.separator = header.separator
+        if title := _title_lines(first, header):
+            where = f"lines {title[0]}-{title[-1]}" if title[1:] else f"line {title[0]}"
+            if (remark := f"a title in {where}") not in reading.remarks:
+                reading.remarks.append(remark)
+        below = islice(chain.from_iterable(blocks), header.above, None)
+        return "CSV", _csv(below, header.above, header.separator, lines)
     return "Jepsen's log", _logged(chain.from_iterable(blocks), lines)
 
 
@@ -202,6 +216,67 @@ def _json_document(text: str) -> Iterator[Event]:
         raise BadLineError(line, "the list is not closed", cut=True)
 
 
+class _Header(NamedTuple):
+    """The number of lines above a header, and its cells. `known` of them are names of roles."""
+
+    above: int
+    separator: str
+    cells: Sequence[str] = ()
+    known: int = 0
+
+
+def _find_header(lines: Sequence[str], mapped: Collection[str]) -> _Header | None:
+    """The line with the most usual or `mapped` names, or else a first line of any names."""
+    places = [at for at, line in enumerate(lines) if not _ABOVE_CSV.match(line)][:_MOST_ABOVE]
+    best: _Header | None = None
+    for at in places:
+        if best and _is_row(lines[at], best):
+            break
+        for header in _possible_headers(at, lines[at], mapped):
+            if header.known > (best.known if best else 1):
+                best = header
+    if best or not places:
+        return best
+    names = _NAMES.fullmatch(lines[places[0]].strip()[:_LONGEST_HEADER])
+    return _Header(places[0], names[1]) if names else None
+
+
+def _title_lines(lines: Sequence[str], header: _Header) -> list[int]:
+    """The numbers of the lines of text above a header. Raises BadLineError for a row there."""
+    found = [at + 1 for at in range(header.above) if not _ABOVE_CSV.match(lines[at])]
+    for number in found:
+        if _is_row(lines[number - 1], header):
+            problem = f"a row above the header of line {header.above + 1}"
+            raise BadLineError(number, f"{problem}: move it down, or begin it with # if it is none")
+    return found
+
+
+def _possible_headers(at: int, line: str, mapped: Collection[str]) -> Iterator[_Header]:
+    for separator in ",;\t|":
+        cells = _cells(line, separator)
+        names = {cell for cell in cells if cell in mapped or is_usual_name(cell)}
+        # A list or map of another form has commas too.
+        if len(cells) > 2 and not any(sign in line for sign in "{}"):
+            yield _Header(at, separator, cells, len(names))
+
+
+def _cells(line: str, separator: str) -> list[str]:
+    with suppress(csv.Error):
+        row = next(csv.reader([line[:_LONGEST_HEADER]], delimiter=separator, skipinitialspace=True))
+        return [cell.strip() for cell in row]
+    return []
+
+
+def _is_row(line: str, header: _Header) -> bool:
+    """True if a line may be an event: it is as wide as the header, with a type or two times."""
+    cells = _cells(line, header.separator)
+    filled = list(filter(None, cells))
+    is_wide = len(cells) == len(header.cells) and len(filled) > 2
+    if not is_wide or all(map(is_usual_name, filled)):
+        return False
+    return any(map(is_type, filled)) or sum(bool(_NUMBER.match(cell)) for cell in filled) > 1
+
+
 def _csv(lines: Iterable[str], above: int, delimiter: str, source: _LineReader) -> Iterator[Event]:
     """The rows below a header, which has some lines `above` it. An empty cell is null."""
     csv.field_size_limit(max(csv.field_size_limit(), _LONGEST))
@@ -216,10 +291,11 @@ def _csv(lines: Iterable[str], above: int, delimiter: str, source: _LineReader) 
                 continue
             if not header:
                 header = cells
-                if len(set(header)) < len(header):
+                names = _column_names(header)
+                if len(set(names)) < len(names):
                     raise BadLineError(begun, "the header has a name twice")
             elif len(cells) == len(header):
-                yield begun, dict(zip(header, map(_cell, cells), strict=True))
+                yield begun, dict(zip(names, map(_cell, cells), strict=True))
             else:
                 problem = f"{len(cells)} cells, but the header has {len(header)}"
                 cut = line == source.unended and len(cells) < len(header)
@@ -227,6 +303,13 @@ def _csv(lines: Iterable[str], above: int, delimiter: str, source: _LineReader) 
     except csv.Error as error:
         cut = line + 1 == source.unended
         raise BadLineError(line + 1, f"not CSV ({error})", cut=cut) from None
+
+
+def _column_names(header: list[str]) -> list[str]:
+    """The names of a header. Spreadsheets leave several columns without one."""
+    if header.count("") < 2:
+        return header
+    return [name or f"column {number}" for number, name in enumerate(header, 1)]
 
 
 @lru_cache(maxsize=4096)
