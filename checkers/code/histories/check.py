@@ -21,6 +21,7 @@ from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import ConflictSentences, NonLinearizableExplainer
 from .fields import Fields
 from .history import NEVER, History, Operation, before, with_positions
+from .initial import initial_hint
 from .isolation.choice import TRANSACTIONS, TransactionModel, judge_transactions, level_for
 from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel, SetModel
@@ -115,22 +116,30 @@ def judge_history(
     began = time.perf_counter()
     level = level_for(model, isolation, is_plain=not (sequential or independent))
     history = source if isinstance(source, History) else History("history")
-    found = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
+    undecided = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
+
+    def judge(model: SequentialModel) -> HistoryResult:
+        check = _LinearizabilityCheck(undecided, model, budget)
+        search = partial(check.run, independent=independent)
+        by_graph = level is not None and judge_transactions(
+            history, model, level, budget, is_asked=isolation is not None, search=search
+        )
+        return by_graph if isinstance(by_graph, HistoryResult) else search()
+
     with model.running(budget):
         try:
             if not isinstance(source, History):
                 _read(source, history, budget, model, order, fields, drop_cut_line=drop_cut_line)
         except LimitReached as stop:
-            found = replace(found, reason=f"{stop} while reading")
+            found = replace(undecided, reason=f"{stop} while reading")
         else:
-            search = partial(
-                _LinearizabilityCheck(found, model, budget).run, independent=independent
-            )
-            by_graph = level is not None and judge_transactions(
-                history, model, level, budget, is_asked=isolation is not None, search=search
-            )
-            found = by_graph if isinstance(by_graph, HistoryResult) else search()
-    return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
+            found = judge(model)
+        found = replace(found, configurations=budget.configurations)
+        # A history that was not read is that of our own run, whose first values are known.
+        if found.conflict and history.reading and not budget.is_over:
+            with suppress(KeyboardInterrupt):
+                found = replace(found, hint=initial_hint(found, model, budget, judge))
+    return replace(found, seconds=time.perf_counter() - began)
 
 
 def _read(
@@ -382,10 +391,7 @@ class _LinearizabilityCheck:
 
     def _sequential(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         """Sequential consistency of each object is necessary, but not enough for the whole."""
-        reading = self.found.history.reading
-        if reading and "process" not in reading.fields and not self.found.history.files:
-            problem = "sequential consistency needs processes: --field process=NAME names them"
-            raise UsageError(f"{self.found.history.name}: {problem}")
+        self.found.history.require_processes("sequential consistency")
         if self._holds_as_listed(judge, parts):
             self._note(verdict=Verdict.HOLDS)
             return

@@ -14,7 +14,7 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import islice, permutations, product
+from itertools import islice, permutations
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -339,7 +339,9 @@ class NonLinearizableExplainer:
             source = sources.get(last)
             if source is None and value not in (model.initial, *EMPTY):
                 itself = last.f in SWAPS and last.value[-1] == value
-                self.remarks.append(f"nothing{' else' * itself} had written {shown(value)} by then")
+                nothing = "nothing else" if itself else "nothing"
+                place = "" if last.key is None else f" to key {named(last.key)}"
+                self.remarks.append(f"{nothing} had written {shown(value)}{place} by then")
             elif source is not None and source.outcome == "fail":
                 self.sources[source] = []
 
@@ -457,7 +459,15 @@ class ConflictSentences:
             one, other = every
             claim = self._model.claim(one)
             if claim and (claim, one.key) == (self._model.claim(other), other.key):
+                if one.f == "acquire" and not self._may_be_released(one, other):
+                    claim += ", with no release between them"
                 yield f"{self._who(one)} and {self._who(other)} both {claim}"
+
+    def _may_be_released(self, first: Operation, second: Operation) -> bool:
+        """True if the times allow a release between two acquisitions."""
+        end = max(first.answered, second.answered)
+        releases = (step for step in self._steps_on(first.key) if step.f == "release")
+        return any(first.call < release.answered and release.call < end for release in releases)
 
     def _sight(self, read: Operation, source: Operation) -> Iterator[str]:
         """The step of a transaction, or the append, that a read has seen."""
@@ -465,7 +475,8 @@ class ConflictSentences:
             if step is not source or step.f == "append":
                 writers = sum(_gives(x, read) for x in self._steps_on(read.key))
                 is_forced = writers == 1 and read.result != self._initial
-                seen = f"{self._who(read)} shows {self._step(step, source)}"
+                shows = "shows" if is_forced else "has the same value as"
+                seen = f"{self._who(read)} {shows} {self._step(step, source)}"
                 yield seen + ", and so comes after it" * (is_forced and read.call != source.call)
 
     def _misses(self) -> Iterator[str]:
@@ -474,9 +485,9 @@ class ConflictSentences:
             is_told = has_steps(one) or (other.f == "append" and not self._nearest)
             if not is_told or one.outcome != "ok" or other.outcome != "ok":
                 continue
-            pairs = product((x for x in steps_or_whole(one) if x.f in READS), steps_or_whole(other))
-            missed = [(read, x) for read, x in pairs if _misses(read, x)]
-            for _, step in missed[:1] if other.call < one.answered else ():
+            reads = [step for step in steps_or_whole(one) if step.f in READS]
+            missed = [step for step in steps_or_whole(other) if _all_miss(reads, step)]
+            for step in missed[:1] if other.call < one.answered else ():
                 grows = all(x.f in (*READS, "append") for x in self._steps_on(step.key))
                 unseen = f"{self._who(one)} does not show {self._step(step, other)}"
                 yield unseen + ", and so comes before it" * grows
@@ -548,12 +559,20 @@ def _gives(write: Operation, read: Operation) -> bool:
     return bool(value == seen)
 
 
+def _all_miss(reads: Sequence[Operation], write: Operation) -> bool:
+    """True if the key of a write is read, and none of those reads has its value."""
+    of_key = [read for read in reads if read.key == write.key]
+    has_written = write.f not in READS and not (write.f in SWAPS and write.result is FALSE)
+    return has_written and bool(of_key) and all(_misses(read, write) for read in of_key)
+
+
 def _misses(read: Operation, write: Operation) -> bool:
-    """True if a read of its key has not the value of a write, or not that of an append in it."""
-    if write.key != read.key or write.f in READS:
-        return False
+    """True if a read has not the value of a write, or not that of an append in it."""
     if write.f != "append":
-        return bool(read.result != write.value and (read.result or write.value))
+        value = write.value[-1] if write.f in SWAPS and type(write.value) is tuple else write.value
+        if value and type(value) is type(read.result) and isinstance(value, str | tuple):
+            return bool(read.result[: len(value)] != value)  # Appends may have followed.
+        return bool(read.result != value and (read.result or value))
     is_text = isinstance(read.result, str) and isinstance(write.value, str)
     return not ((is_text or type(read.result) is tuple) and write.value in read.result)
 

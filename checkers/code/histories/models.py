@@ -515,16 +515,18 @@ class CounterModel(SequentialModel):
 
     def claim(self, one: Operation) -> str:
         """The count that an addition has found."""
-        if one.f == "add" or not (amount := self._amount(one)):
+        if one.f == "add" or not (amount := self.amount(one)):
             return ""
         return f"counted on from {one.result - amount * (one.f == 'add-and-get')}"
 
-    def _amount(self, one: Operation) -> int:
+    @staticmethod
+    def amount(one: Operation) -> int:
+        """The number that an operation adds."""
         return 0 if one.f == "read" else 1 if one.value is None else int(one.value)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
-        after = state + self._amount(one)
+        after = state + self.amount(one)
         return [(NOTHING if one.f == "add" else state if one.f == "get-and-add" else after, after)]
 
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
@@ -532,7 +534,7 @@ class CounterModel(SequentialModel):
         found: list[Cell] = []
         total = abs(self.initial)
         for one in budget.each(operations):
-            amount = self._amount(one)
+            amount = self.amount(one)
             effect = (ADD, amount) if amount else (KEEP, None)
             if one.f == "add" or one.answered == NEVER:
                 found.append((ANY, None, *effect))
@@ -572,7 +574,7 @@ class LockModel(SequentialModel):
         """The lock, or the right to release it."""
         if one.f == "release":
             return "released the lock"
-        return "" if one.result is FALSE else "acquired the lock, with no release between them"
+        return "" if one.result is FALSE else "acquired the lock"
 
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """A cell for every operation."""

@@ -56,6 +56,8 @@ class HistoryResult:
     labels: OperationLabels = field(default=OperationLabels(), repr=False, compare=False)
     unread: tuple[str, Operation] | None = field(default=None, repr=False)
     """A field of a call that the model does not read, with the first such call."""
+    hint: str = field(default="", kw_only=True)
+    """A sentence that names the first value which would explain the reads, if one was found."""
 
     def __bool__(self) -> bool:
         return self.verdict is Verdict.HOLDS
@@ -101,12 +103,16 @@ class HistoryResult:
         is_answered = any(one.outcome == "ok" for one in self.history.operations)
         return *found, *[OmissionKind.NO_ANSWER.of()] * (not is_answered)
 
+    @property
+    def _rests_on_processes(self) -> bool:
+        return self.sequential
+
     def _shared_processes(self) -> Iterator[Omission]:
         """A doubt if only the name of their process orders two files' operations in a conflict."""
         last, file_of = dict[Any, Operation](), self.history.file_of
         for one in self.conflict:
             other, last[one.process] = last.get(one.process, one), one
-            is_bound = self.sequential or one.process in self.history.tied_across_files
+            is_bound = self._rests_on_processes or one.process in self.history.tied_across_files
             if is_bound and file_of(other.call) != file_of(one.call):
                 yield OmissionKind.SHARED_PROCESS.of(named(one.process))
 
@@ -124,6 +130,8 @@ class HistoryResult:
             yield str(self.history.reading)
         limits = (one for one in self.omissions if one.kind is not OmissionKind.STOPPED)
         yield from (str(one) for one in limits if not one.is_doubt)
+        if self.hint:
+            yield self.hint
         if self.verdict is Verdict.INCONCLUSIVE:
             searched = f", after {counted(self.configurations, 'configuration')} of the search"
             yield self.reason + (searched if self.configurations else "")
@@ -203,6 +211,7 @@ class HistoryResult:
             "minimal": self.minimal,
             "earlier_call_lines": [line(one.call) for one in self.earlier],
             "why": list(self.why),
+            "hint": self.hint or None,
             "notes": self.history.notes,
             "configurations": self.configurations,
             "seconds": round(self.seconds, 3),

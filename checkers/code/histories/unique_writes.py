@@ -234,7 +234,7 @@ def growing_set(operations: Sequence[Operation], budget: HistoryBudget) -> Confl
         elements = frozenset(one.result or ())
         new = sorted(elements - known, key=lambda x: added[x].call if x in added else -1)
         if new and new[0] not in added:
-            return _conflict(one, reason=f"nothing adds {shown(new[0])}", closed=False)
+            return _conflict(one, reason=f"nothing had added {shown(new[0])} by then", closed=False)
         if not known <= elements:
             reason = f"one read lacks {shown(min(known - elements, key=shown))}"
             reason += f", the other {shown(new[0])}"

@@ -8,9 +8,9 @@ from typing import Any
 
 from ..history import Operation
 from ..values import named, shown
-from .dependencies import REAL_TIME, WR, WW, Cycle, Dependency, gravity, kind_of, level_of
+from .dependencies import PROCESS, REAL_TIME, WR, WW, Cycle, Dependency, gravity, kind_of, level_of
 from .inference import WrongRead
-from .levels import AnomalyKind, IsolationLevel
+from .levels import AnomalyKind, IsolationLevel, weakest_implying
 from .transactions import Transactions
 
 _ITEMS = 4
@@ -41,6 +41,12 @@ class AnomalyCycle:
         """The orders as the words above the cycle."""
         return f"If {', and '.join(self.assumed)}:"
 
+    @property
+    def facts(self) -> list[str]:
+        """The sentences, each with the condition, so that it is true when it stands alone."""
+        lead = f"{self.condition} " if self.assumed else ""
+        return [lead + edge.sentence for edge in self.edges]
+
 
 @dataclass(frozen=True)
 class Anomaly:
@@ -60,12 +66,16 @@ class Anomaly:
 
     @property
     def name(self) -> str:
-        """Its name, as in `G-single` or `G-single-realtime`."""
+        """Its name, as in `G-single`, `G-single-process` or `G-single-realtime`."""
+        if self.level.is_session_level:
+            return f"{self.kind.label}-process"
         return self.kind.label + "-realtime" * (self.level is IsolationLevel.STRICT_SERIALIZABLE)
 
     @property
     def meaning(self) -> str:
         """Its name in plain words."""
+        if self.level.is_session_level:
+            return f"{self.kind.meaning}, where the order of each process counts too"
         in_time = self.level is IsolationLevel.STRICT_SERIALIZABLE
         if not in_time and self.level > self.kind.level:
             return f"{self.kind.meaning}, or else a read of a failed transaction (G1a)"
@@ -83,7 +93,8 @@ def of_read(kind: AnomalyKind, read: WrongRead, count: int, among: Transactions)
     """The anomaly of a wrong read."""
     numbers = list(dict.fromkeys(read.transactions))
     names = {f"T{at}": f"T{numbers.index(one) + 1}" for at, one in enumerate(read.transactions)}
-    values = (excerpt(one, read.at) for one in read.values)
+    answer = among.as_recorded(numbers[0], read.key, read.values[0])
+    values = (excerpt(value, read.at) for value in (answer, *read.values[1:]))
     sentence = read.text.format(*values, key=named(read.key), **names)
     return Anomaly(
         kind, kind.level, [among.operations[one] for one in numbers], sentence, (), count
@@ -115,7 +126,8 @@ def of_cycles(cycles: Iterable[Cycle], among: Transactions) -> Anomaly:
         for cycle in kept
     ]
     operations = [among.operations[number] for number in places]
-    return Anomaly(kind_of(mildest), level_of(mildest), operations, "", told, len(every))
+    level = weakest_implying(*map(level_of, every))
+    return Anomaly(kind_of(mildest), level, operations, "", told, len(every))
 
 
 def _from_first_call(cycle: Cycle, among: Transactions) -> Cycle:
@@ -128,21 +140,35 @@ def _assumed(one: Dependency) -> str:
     return f"key {named(one.key)} got {shown(one.assumed[0])} before {shown(one.assumed[1])}"
 
 
-def _said(one: Dependency, places: dict[int, int], among: Transactions) -> str:
-    source, target = f"T{places[one.source] + 1}", f"T{places[one.target] + 1}"
-    if one.kind == REAL_TIME:
+def _said(edge: Dependency, places: dict[int, int], among: Transactions) -> str:
+    source = f"T{places[edge.source] + 1}"
+    target = f"T{places[edge.target] + 1}"
+    if edge.kind == REAL_TIME:
         return f"{source} was answered before {target} was called"
-    key, is_list = f"key {named(one.key)}", among.keys[one.key].is_list
+    if edge.kind == PROCESS:
+        process = named(among.operations[edge.source].process)
+        return f"process {process} ran {source} before {target}"
+    key = f"key {named(edge.key)}"
+    is_list = among.keys[edge.key].is_list
     wrote = "appended" if is_list else "wrote"
-    if one.kind == WR:
-        read = f"{target} read {key} as {excerpt(one.later)}"
-        return f"{read}, and so saw the {shown(one.earlier)} that {source} {wrote}"
-    if one.kind == WW:
-        seen = "" if one.witness is None else f", as the read of T{places[one.witness] + 1} shows"
-        later = f"{target} {wrote} {shown(one.later)} to {key}"
-        return f"{later} after {source} {wrote} {shown(one.earlier)}{seen}"
-    read = f"{source} read {key} as {excerpt(one.earlier)}"
-    return f"{read}, and so missed the {shown(one.later)} that {target} {wrote}"
+    earlier = f"the {shown(edge.earlier)} that {source} {wrote}"
+    later = f"the {shown(edge.later)} that {target} {wrote}"
+    if edge.kind == WR:
+        return f"{target} read {key} as {excerpt(edge.later)}, and so saw {earlier}"
+    if edge.kind != WW:
+        answer = excerpt(among.as_recorded(edge.source, edge.key, edge.earlier))
+        is_evident = is_list or edge.assumed or edge.earlier in among.unwritten
+        proof = "" if is_evident else f" after it had read {answer} too"
+        return f"{source} read {key} as {answer}, and so missed {later}{proof}"
+    if edge.witness is None:
+        return f"{key} got {later} after {earlier}"
+    lists = [read for read in among.reads(edge.witness, edge.key) if read and edge.earlier in read]
+    reader = f"T{places[edge.witness] + 1} read {key}"
+    for read in lists:
+        if edge.later in read[(at := read.index(edge.earlier)) :]:
+            return f"{reader} as {excerpt(read, at)}, which has {earlier} before {later}"
+    read = max((read for read in lists if edge.later not in read), key=len)
+    return f"{reader} as {excerpt(read)}, which has {earlier}, but lacks {later}"
 
 
 def excerpt(value: Any, at: int = -1) -> str:

@@ -19,15 +19,18 @@ from ..signatures import lookalikes
 from ..values import named, shown
 from .anomalies import Anomaly, of_cycles, of_read
 from .cycles import CycleSearch
+from .dependencies import shortened
 from .inference import InferredDependencies
-from .levels import AnomalyKind, IsolationLevel
+from .levels import AnomalyKind, IsolationLevel, reported_with
 from .result import IsolationResult
+from .searches import confirmed_order
 from .transactions import Transactions
-from .version_orders import OrderOfVersions, find_order
+from .version_orders import OrderOfVersions
 
-_UNCOMMITTED, _COMMITTED, _SNAPSHOT, _REPEATABLE, _SERIALIZABLE, _STRICT = IsolationLevel
-_SEARCHED = {_STRICT: _STRICT, _SERIALIZABLE: _REPEATABLE, _SNAPSHOT: _SNAPSHOT}
-"""The levels at which orders of versions are searched, and the weakest level that is the same."""
+_UNCOMMITTED = IsolationLevel.READ_UNCOMMITTED
+_COMMITTED = IsolationLevel.READ_COMMITTED
+_REPEATABLE = IsolationLevel.REPEATABLE_READ
+_SERIALIZABLE = IsolationLevel.SERIALIZABLE
 _EFFORT, _EFFORT_EACH = 1_000_000, 20
 _KEYS = 3
 
@@ -39,8 +42,7 @@ class IsolationCheck:
         self, operations: Sequence[Operation], initial: Any, budget: HistoryBudget
     ) -> None:
         self._operations, self._initial, self._budget = operations, initial, budget
-        self._strongest = -1
-        """The strongest level that is known to be satisfied."""
+        self._satisfied: set[IsolationLevel] = set()
         self._anomalies: list[Anomaly] = []
         self._is_shortest = True
         self._unknown: dict[IsolationLevel, str] = {}
@@ -51,17 +53,18 @@ class IsolationCheck:
         """Decide, and fill in a result that has the level. Raises NoDependencyGraph."""
         reason = ""
         try:
-            self._decide()
+            self._decide(asked.level)
         except LimitReached as stop:
             reason = str(stop)
         found = sorted(self._anomalies, key=lambda x: (x.level, list(AnomalyKind).index(x.kind)))
-        forbidden = [one for one in found if one.level <= asked.level]
+        forbidden = [one for one in found if asked.level.implies(one.level)]
         verdict = Verdict.VIOLATED if forbidden else Verdict.HOLDS
-        if not forbidden and asked.level > self._strongest:
+        if not forbidden and asked.level not in self._satisfied:
             verdict, reason = Verdict.INCONCLUSIVE, reason or self._unknown[asked.level]
         conflict = {one for anomaly in forbidden for one in anomaly.transactions}
         why = [one.sentence for one in forbidden if one.sentence]
-        why += [edge.sentence for one in forbidden for x in one.cycles for edge in x.edges]
+        why += [fact for anomaly in forbidden for cycle in anomaly.cycles for fact in cycle.facts]
+        levels = reported_with(asked.level)
         return replace(
             asked,
             history=replace(asked.history, omissions=[*asked.history.omissions, *self._doubts]),
@@ -71,16 +74,19 @@ class IsolationCheck:
             minimal=self._is_shortest,
             why=why,
             anomalies=forbidden,
-            allowed=found[len(forbidden) :],
-            satisfied=[one.option for one in IsolationLevel if one <= self._strongest],
-            violated=[one.option for one in IsolationLevel if self._is_violated(one)],
+            allowed=[anomaly for anomaly in found if not asked.level.implies(anomaly.level)],
+            satisfied=[level.option for level in levels if level in self._satisfied],
+            violated=[level.option for level in levels if self._is_violated(level)],
             unseen=self._unseen if verdict is Verdict.HOLDS else (),
         )
 
     def _is_violated(self, level: IsolationLevel) -> bool:
-        return any(one.level <= level for one in self._anomalies)
+        return any(level.implies(anomaly.level) for anomaly in self._anomalies)
 
-    def _decide(self) -> None:
+    def _satisfy(self, level: IsolationLevel) -> None:
+        self._satisfied.update(filter(level.implies, IsolationLevel))
+
+    def _decide(self, asked: IsolationLevel) -> None:
         transactions = Transactions(self._operations, self._initial, self._budget)
         graph = InferredDependencies(transactions, self._budget, dirty=False)
         self._unseen = list(_unseen(graph))
@@ -89,15 +95,19 @@ class IsolationCheck:
         is_unsure = any(one.outcome != "ok" for one in transactions.operations)
         weakest = _COMMITTED if is_unsure else _UNCOMMITTED
         self._add(_wrong_reads(graph), weakest)
-        refuted = self._search_orders(graph)
-        if self._strongest == _STRICT:
+        refuted = self._search_orders(graph, asked)
+        if IsolationLevel.STRICT_SERIALIZABLE in self._satisfied:
             return
         self._add(self._cycles(graph), weakest)
+        if asked.is_session_level:
+            cycles = self._cycles(graph, sessions=True)
+            self._add([cycle for cycle in cycles if not self._is_violated(cycle.level)], weakest)
         for level, found in reversed(refuted.items()):
             if not self._is_violated(level):
-                self._anomalies.append(of_cycles(found.cycles, transactions))
+                proof = (shortened(cycle, {}) for cycle in found.cycles)
+                self._anomalies.append(of_cycles(proof, transactions))
         if not self._is_violated(_COMMITTED):
-            self._strongest = max(self._strongest, _COMMITTED)
+            self._satisfy(_COMMITTED)
             return
         is_plainly_ordered = all(one.kind.level > _UNCOMMITTED for one in self._anomalies)
         if is_unsure and not is_plainly_ordered:
@@ -108,23 +118,26 @@ class IsolationCheck:
         if transactions.retried and (graph.ambiguous or not is_plainly_ordered):
             self._unknown[_UNCOMMITTED] = "a failed transaction wrote the same value as another one"
         elif not self._is_violated(_UNCOMMITTED):
-            self._strongest = _UNCOMMITTED
+            self._satisfy(_UNCOMMITTED)
 
     def _add(self, anomalies: Sequence[Anomaly], weakest: IsolationLevel) -> None:
         self._anomalies += [replace(one, level=max(one.level, weakest)) for one in anomalies]
 
-    def _search_orders(self, graph: InferredDependencies) -> dict[IsolationLevel, OrderOfVersions]:
+    def _search_orders(
+        self, graph: InferredDependencies, asked: IsolationLevel
+    ) -> dict[IsolationLevel, OrderOfVersions]:
         """Search from the strongest level down to one that holds. Return the refuted ones."""
         refuted = {}
         effort = _EFFORT + _EFFORT_EACH * len(self._operations)
-        for level, same in _SEARCHED.items():
-            if self._is_violated(level):
+        for level in reversed(reported_with(asked)):
+            needs_search = level > _COMMITTED and level is not _REPEATABLE
+            if not needs_search or level in self._satisfied or self._is_violated(level):
                 continue
-            found = find_order(graph, level, effort, self._budget)
+            found = confirmed_order(graph, level, effort, self._budget)
             if found.exists:
-                self._strongest = level
-                break
-            if found.exists is None:
+                self._satisfy(level)
+            elif found.exists is None:
+                same = _REPEATABLE if level is _SERIALIZABLE else level
                 self._unknown[level] = self._unknown[same] = (
                     f"no read shows the order of the writes to {_keys(found.hard)}, "
                     "and there are too many orders to try"
@@ -133,9 +146,10 @@ class IsolationCheck:
                 refuted[level] = found
         return refuted
 
-    def _cycles(self, graph: InferredDependencies) -> list[Anomaly]:
-        search = CycleSearch(graph, self._budget)
-        cycles = search.cycles(is_serializable=self._strongest >= _SERIALIZABLE)
+    def _cycles(self, graph: InferredDependencies, *, sessions: bool = False) -> list[Anomaly]:
+        search = CycleSearch(graph, self._budget, sessions=sessions)
+        acyclic = IsolationLevel.STRONG_SESSION_SERIALIZABLE if sessions else _SERIALIZABLE
+        cycles = search.cycles(is_serializable=acyclic in self._satisfied)
         self._is_shortest = self._is_shortest and search.is_complete
         return [of_cycles([cycle], graph.transactions) for cycle in cycles]
 

@@ -92,6 +92,8 @@ def judge_transactions(
 
     Unless the level was asked for, it is None where the `search` may know better.
     """
+    if level.is_session_level:
+        history.require_processes(level.option)
     has_model = not isinstance(model, TransactionModel)
     if not is_asked and not any(one.f == "txn" for one in history.operations):
         if has_model:

@@ -7,7 +7,18 @@ from itertools import pairwise
 from typing import Any
 
 from ..limits import HistoryBudget
-from .dependencies import REAL_TIME, RW, WR, WW, Cycle, Dependency, kind_of, shortened, simple
+from .dependencies import (
+    PROCESS,
+    REAL_TIME,
+    RW,
+    WR,
+    WW,
+    Cycle,
+    Dependency,
+    kind_of,
+    shortened,
+    simple,
+)
 from .inference import InferredDependencies
 
 _Automaton = Sequence[Mapping[str, int]]
@@ -21,7 +32,9 @@ _G2: _Automaton = [{RW: 1}, {RW: 2}, {WW: 2, WR: 2, RW: 2}]
 _BACK_IN_TIME: _Automaton = [{WW: 0, WR: 0, RW: 0, REAL_TIME: 0}]
 """One step of real time closes this path. A cycle with two has a shortcut with one."""
 
-_STRENGTH = {WW: 0, WR: 1, RW: 2, REAL_TIME: 3}
+_STRENGTH = {WW: 0, WR: 1, PROCESS: 2, RW: 3, REAL_TIME: 4}
+_COUNTS_AS = {WW: WW, WR: WR, PROCESS: WW, RW: RW, REAL_TIME: REAL_TIME}
+"""The order of a process changes the kind of a cycle as little as that of two writes does."""
 _EFFORT = 300_000
 
 
@@ -32,12 +45,15 @@ class CycleSearch:
     component, as may the search for a shorter cycle: then `is_complete` is False.
     """
 
-    def __init__(self, graph: InferredDependencies, budget: HistoryBudget) -> None:
+    def __init__(
+        self, graph: InferredDependencies, budget: HistoryBudget, *, sessions: bool = False
+    ) -> None:
         self._graph, self._budget = graph, budget
         self.is_complete = graph.has_all_dependencies
         self._outgoing: list[dict[int, Dependency]] = [{} for _ in graph.incoming]
         """The strongest dependency from each transaction to each other."""
-        for incoming in budget.each(graph.incoming):
+        of_processes = list(graph.sessions.values()) if sessions else []
+        for incoming in budget.each([*graph.incoming, of_processes]):
             for one in incoming:
                 other = self._outgoing[one.source].setdefault(one.target, one)
                 if other is not one and _STRENGTH[one.kind] < _STRENGTH[other.kind]:
@@ -73,7 +89,7 @@ class CycleSearch:
     def _edges(self, among: Collection[int], *kinds: str) -> Iterator[tuple[int, int]]:
         for source in among:
             for target, one in self._outgoing[source].items():
-                if one.kind in kinds and target in among:
+                if _COUNTS_AS[one.kind] in kinds and target in among:
                     yield source, target
 
     def _real_time(self) -> Iterator[tuple[int, int]]:
@@ -142,7 +158,10 @@ class CycleSearch:
                 last = self._outgoing[node].get(start)
                 if operations[node].answered < called:
                     last = Dependency(node, start, REAL_TIME)
-                elif last is None or automaton[state].get(last.kind) != len(automaton) - 1:
+                elif (
+                    last is None
+                    or automaton[state].get(_COUNTS_AS[last.kind]) != len(automaton) - 1
+                ):
                     last = None
                 if last is not None:
                     walk = [last]
@@ -152,7 +171,7 @@ class CycleSearch:
                     return walk[::-1]
                 for target, one in self._outgoing[node].items() if length < most else ():
                     self._steps += 1
-                    place = target, automaton[state].get(one.kind, -1)
+                    place = target, automaton[state].get(_COUNTS_AS[one.kind], -1)
                     if place[1] >= 0 and place not in paths and components.get(target) == component:
                         paths[place] = state, one
                         following.append(place)

@@ -6,9 +6,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from .levels import AnomalyKind, IsolationLevel
+from .levels import AnomalyKind, IsolationLevel, weakest_implying
 
 WW, WR, RW, REAL_TIME = "ww", "wr", "rw", "real time"
+PROCESS = "process"
 NOBODY = -1
 """The writer of a key's first value."""
 
@@ -68,6 +69,9 @@ def level_of(cycle: Cycle) -> IsolationLevel:
     """The weakest level that forbids a cycle."""
     if any(one.kind == REAL_TIME for one in cycle):
         return IsolationLevel.STRICT_SERIALIZABLE
+    if any(dependency.kind == PROCESS for dependency in cycle):
+        sessions = IsolationLevel.STRONG_SESSION_SNAPSHOT_ISOLATION
+        return weakest_implying(kind_of(cycle).level, sessions)
     return kind_of(cycle).level
 
 
@@ -85,8 +89,9 @@ def shortened(cycle: Cycle, places: Mapping[Any, Mapping[Any, int]]) -> Cycle:
     at = 0
     while at < len(path) > 2:
         one, other = path[at - 1], path[at]
-        joins = one.kind == other.kind == REAL_TIME
-        if one.kind in (WW, RW) and other.kind == WW and one.key == other.key:
+        joins = one.kind == other.kind and one.kind in (REAL_TIME, PROCESS)
+        is_listed = one.key in places
+        if is_listed and one.kind in (WW, RW) and other.kind == WW and one.key == other.key:
             order = places[one.key]
             joins = order.get(one.later, len(order)) <= order[other.earlier]
         # Two read-write dependencies in a row would be another anomaly.

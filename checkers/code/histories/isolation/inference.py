@@ -11,8 +11,18 @@ from typing import Any
 from ..limits import HistoryBudget
 from ..models import READS
 from ..values import EMPTY, shown
-from .dependencies import NOBODY, REAL_TIME, RW, WR, WW, Dependency, UnorderedVersions, Version
-from .levels import AnomalyKind
+from .dependencies import (
+    NOBODY,
+    PROCESS,
+    REAL_TIME,
+    RW,
+    WR,
+    WW,
+    Dependency,
+    UnorderedVersions,
+    Version,
+)
+from .levels import AnomalyKind, IsolationLevel
 from .transactions import KeyWrites, NoDependencyGraph, Transactions
 
 _FAILED = "{T0} read key {key} as {0}, although {T1}, which wrote {1}, has failed"
@@ -51,6 +61,8 @@ class InferredDependencies:
         self.committed = [one.outcome == "ok" for one in transactions.operations]
         self.incoming: list[list[Dependency]] = [[] for _ in self.committed]
         self.unordered: list[UnorderedVersions] = []
+        self.sessions: dict[int, Dependency] = {}
+        """The dependency of each transaction on the last of its process that was answered `ok`."""
         self.ambiguous: set[tuple[Any, Any]] = set()
         """The appends that were read from a failed attempt: no read shows where the retry's is."""
         self.places: dict[Any, dict[Any, int]] = {}
@@ -70,12 +82,35 @@ class InferredDependencies:
             (self._of_list if writes.is_list else self._of_register)(key, writes)
         self._of_processes()
 
+    def known_at(self, level: IsolationLevel) -> Iterator[Dependency]:
+        """The dependencies that count at a level."""
+        is_strict = level is IsolationLevel.STRICT_SERIALIZABLE
+        for incoming in self.incoming:
+            yield from (x for x in incoming if is_strict or x.kind != REAL_TIME)
+        if is_strict:
+            yield from self._real_time()
+        elif level.is_session_level:
+            yield from self.sessions.values()
+
+    def _real_time(self) -> Iterator[Dependency]:
+        """The order in real time, without the dependencies that others imply."""
+        operations = self.transactions.operations
+        first = end = 0  # Transactions are numbered in the order of their answers.
+        for number in sorted(range(len(operations)), key=lambda at: operations[at].call):
+            while operations[end].answered < operations[number].call:
+                while operations[first].answered < operations[end].call:
+                    first += 1
+                end += 1
+            yield from (Dependency(source, number, REAL_TIME) for source in range(first, end))
+
     def _of_processes(self) -> None:
-        """Keep the order of a process where equal times let its transactions overlap."""
+        """Note the order of each process. It is also real time where equal times hide that."""
         operations, latest = self.transactions.operations, dict[Any, int]()
         for number in sorted(range(len(operations)), key=lambda at: operations[at].call):
             one = operations[number]
             before = latest.get(one.process)
+            if before is not None and self.committed[number]:
+                self.sessions[number] = Dependency(before, number, PROCESS)
             if before is not None and operations[before].answered > one.call:
                 self._depend(Dependency(before, number, REAL_TIME))
             if one.outcome == "ok":
@@ -133,7 +168,8 @@ class InferredDependencies:
         writers, who = list(map(writes.writer.get, seen)), (number,)
         own = own if writes.is_list else own[-1:]
         if None in writers:
-            text, at = "{T0} read key {key} as {0}, and nobody wrote {1}", writers.index(None)
+            text = "{T0} read key {key} as {0}, and nobody wrote {1} to it"
+            at = writers.index(None)
             self._report(AnomalyKind.GARBAGE, text, who, key, read, seen[at], at=at)
         elif len(set(seen)) < len(seen):
             twice = Counter(seen).most_common(1)[0][0]

@@ -15,11 +15,12 @@ from ..history import Operation
 from ..result import HistoryResult
 from ..values import thawed
 from .anomalies import Anomaly, AnomalyCycle
-from .levels import IsolationLevel
+from .levels import IsolationLevel, reported_with
 
 _CYCLES = 4
 _VERDICTS = {
     IsolationLevel.SERIALIZABLE: "serializable",
+    IsolationLevel.STRONG_SESSION_SERIALIZABLE: "strong session serializable",
     IsolationLevel.STRICT_SERIALIZABLE: "strict serializable",
 }
 
@@ -32,7 +33,7 @@ class IsolationResult(HistoryResult):
     anomalies: Sequence[Anomaly] = ()
     """One example of each kind that the level forbids."""
     allowed: Sequence[Anomaly] = ()
-    """The same for the kinds that only a stronger level forbids."""
+    """The same for the kinds that only another level forbids."""
     satisfied: Sequence[str] = ()
     violated: Sequence[str] = ()
     """The names of levels. One that is in neither list is not decided."""
@@ -64,6 +65,10 @@ class IsolationResult(HistoryResult):
         return *found, *self.unseen
 
     @property
+    def _rests_on_processes(self) -> bool:
+        return any(anomaly.level.is_session_level for anomaly in self.anomalies)
+
+    @property
     def caption(self) -> str:
         """The words above the transactions of the anomalies."""
         return f"the {counted(len(self.conflict), 'transaction')} of the anomalies"
@@ -72,7 +77,9 @@ class IsolationResult(HistoryResult):
         """Also the other levels."""
         yield from super().summary()
         unknown = [
-            x.option for x in IsolationLevel if x.option not in (*self.satisfied, *self.violated)
+            x.option
+            for x in reported_with(self.level)
+            if x.option not in (*self.satisfied, *self.violated)
         ]
         if not self.satisfied and not self.violated:
             return

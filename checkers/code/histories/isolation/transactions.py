@@ -58,6 +58,16 @@ class Transactions:
                     self._note_write(number, f == "append", key, value)
         self.has_lists = any(one.is_list for one in self.keys.values())
 
+    def reads(self, number: int, key: Any) -> list[Any]:
+        """The answers to a transaction's reads of a key."""
+        return [value for f, other, value in self.steps[number] if f in READS and other == key]
+
+    def as_recorded(self, number: int, key: Any, read: Any) -> Any:
+        """A read as the history has it, which may spell an empty value in another way."""
+        if read not in EMPTY:
+            return read
+        return next((value for value in self.reads(number, key) if value in EMPTY), read)
+
     def _note_write(self, number: int, is_list: bool, key: Any, value: Any) -> None:
         one = self.operations[number]
         writes = self.keys.get(key)

@@ -44,12 +44,13 @@ _Need = tuple[int, Dependency | None, "_Order | _Pair | None"]
 class OrderOfVersions:
     """The outcome: `exists` is None if the search gave up, mostly over the keys in `hard`.
 
-    If no order exists, each order has one of the `cycles`.
+    If no order exists, each order has one of the `cycles`. Otherwise `events` has the order.
     """
 
     exists: bool | None
     cycles: Sequence[Cycle] = ()
     hard: Counter[Any] = field(default_factory=Counter)
+    events: Sequence[int] = ()
 
 
 def find_order(
@@ -80,7 +81,8 @@ class VersionOrderSearch:
     ) -> None:
         self._writes_in_time = writes_in_time
         self._graph, self._operations = graph, graph.transactions.operations
-        self._width = 2 if level is IsolationLevel.SNAPSHOT_ISOLATION else 1
+        self._width = level.events_each
+        self._sessions = graph.sessions if level.is_session_level else {}
         self._real_time = level is IsolationLevel.STRICT_SERIALIZABLE
         self._keys = {one.first.key: one for one in graph.unordered}
         self._latest = {key: one.first for key, one in self._keys.items()}
@@ -113,7 +115,7 @@ class VersionOrderSearch:
                 hard[order.pair[0].key] += 1
                 if self._steps > effort:
                     return OrderOfVersions(None, hard=hard)
-        return OrderOfVersions(True)
+        return OrderOfVersions(True, events=self._events)
 
     def _place_with_needs(self, root: int) -> list[_Need]:
         """Place an event after all that it needs, or return the needs that form a cycle."""
@@ -144,6 +146,9 @@ class VersionOrderSearch:
         is_timed = self._real_time or (self._writes_in_time and commits and number in self._writes)
         if is_timed and self._operations[self._next].answered < self._operations[number].call:
             yield (self._next + 1) * width - 1, Dependency(self._next, number, REAL_TIME), None
+        session = self._sessions.get(number)
+        if session and starts and place[(session.source + 1) * width - 1] < 0:
+            yield (session.source + 1) * width - 1, session, None
         for one in self._graph.incoming[number]:
             if one.kind == RW:
                 if commits and place[one.source * width] < 0:

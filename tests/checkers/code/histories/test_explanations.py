@@ -160,9 +160,10 @@ def test_a_lock_is_acquired_twice():
     found = check_history(handovers(130) + run((2, "acquire", None, None), node="n3"), "lock")
     assert [one.call for one in found.conflict] == [518, 522]
     assert found.why[1] == (
-        "acquire() of process 0 and acquire() of process 2 via n3"
-        " both acquired the lock, with no release between them"
+        "acquire() of process 0 and acquire() of process 2 via n3 both acquired the lock"
     )
+    unreleased = run((0, "acquire", None, None), (1, "acquire", None, None))
+    assert "with no release between them" in str(check_history(unreleased, "lock"))
     assert "release() of process 1 (lines 520-522) comes before acquire() of" in found.why[-1]
     assert "process 2 via n3  " in str(found)
     assert found.document()["conflict"][1]["node"] == "n3"
@@ -204,3 +205,11 @@ def test_a_transaction_is_shown_whole_with_its_cycle():
     assert len(found.conflict) == 3
     assert 'r("first key") → null, r("second key") → [5], r("another key")' in str(found)
     assert sum(", and so comes " in one for one in found.why) == 2
+
+
+def test_a_read_is_not_said_to_miss_the_value_that_it_has():
+    swap = run((0, "write", 1, None), (0, "cas", [1, 2], True), key="x")
+    steps = [["r", "x", 2], ["r", "y", 7]]
+    found = check_history(swap + run((1, "txn", steps, steps)), "key-value")
+    cas, reader = found.history.operations[1:]
+    assert not explaining._all_miss(explaining.steps_or_whole(reader), cas)

@@ -6,14 +6,16 @@ LEVELS = (
     *("read-uncommitted", "read-committed", "snapshot-isolation"),
     *("repeatable-read", "serializable", "strict-serializable"),
 )
+SESSION_LEVELS = "strong-session-snapshot-isolation", "strong-session-serializable"
 
 
-def satisfied(events, *, lists):
+def satisfied(events, *, lists, levels=LEVELS):
     """The names of the levels that some order of commits explains."""
     every, waiting = [], {}
     for at, event in enumerate(events):
         if event["type"] == "invoke":
             waiting[event["process"]] = one = {"call": at, "type": "info", "steps": event["value"]}
+            one["process"] = event["process"]
             every.append(one)
         else:
             waiting[event["process"]].update(end=at, type=event["type"], steps=event["value"])
@@ -25,9 +27,9 @@ def satisfied(events, *, lists):
         for more in combinations(unknown, size):
             for order in permutations([*answered, *more]):
                 found |= _levels_of(order, every, lists)
-                if len(found) == len(LEVELS):
-                    return list(LEVELS)
-    return [level for level in LEVELS if level in found]
+                if found.issuperset(levels):
+                    return list(levels)
+    return [level for level in levels if level in found]
 
 
 def _after(state, steps, lists):
@@ -56,7 +58,7 @@ def _levels_of(order, every, lists):
         key, value, earlier = read
         return _after(state, earlier, lists).get(key, [] if lists else None) == value
 
-    def has_snapshot(at, one):
+    def has_snapshot(at, one, earliest=0):
         return any(
             all(fits(read, states[start]) for read in _reads(one))
             and not any(
@@ -64,8 +66,13 @@ def _levels_of(order, every, lists):
                 for other in order[start:at]
                 for f, key, _ in one["steps"]
             )
-            for start in range(at + 1)
+            for start in range(earliest, at + 1)
         )
+
+    def session_start(later):
+        """The first state that has all that the process was answered before."""
+        own = (x for x in order if x["process"] == later["process"] and x["type"] == "ok")
+        return max((order.index(x) + 1 for x in own if x["call"] < later["call"]), default=0)
 
     def is_committed(at, read):
         is_own = _written(read[2], read[0])
@@ -79,8 +86,12 @@ def _levels_of(order, every, lists):
         found.add("read-committed")
         if all(has_snapshot(at, one) for at, one in enumerate(order)):
             found.add("snapshot-isolation")
+            if all(has_snapshot(at, x, session_start(x)) for at, x in enumerate(order)):
+                found.add("strong-session-snapshot-isolation")
         if all(fits(read, states[at]) for at, _, read in reads):
             found |= {"repeatable-read", "serializable"}
+            if all(session_start(x) <= at for at, x in enumerate(order)):
+                found.add("strong-session-serializable")
             if not any(
                 b["type"] == "ok" and b["end"] < a["call"] for a, b in combinations(order, 2)
             ):

@@ -169,3 +169,41 @@ def answering_late(random: Random, size: int, *, snapshots: bool) -> list[dict[s
             outcome = "ok" if is_first else "fail"
             answers[process] = {"process": process, "type": outcome, "value": done}
     return events
+
+
+def without_times(
+    random: Random, size: int, *, clients: int, keys: int, lines: str, lag: int = 0
+) -> list[Event]:
+    """A run of wide transactions on registers, whose lines do not show the order of the commits.
+
+    The `lines` are `by client`, `merged` from the clients at random, or `shuffled`, which also
+    loses each client's order. The run is serial, unless a snapshot may `lag` by some commits.
+    """
+    database = Database(random, "snapshot-isolation", lists=False)
+    latest = [0] * clients
+    run = []
+    for _ in range(size):
+        process = random.randrange(clients)
+        chosen = random.sample(range(keys), 15)
+        written = [key for key in chosen if random.random() < 0.7]
+        conflicts = [database.versions[key][-1][0] for key in written if key in database.versions]
+        start = max(database.clock - random.randint(0, lag), latest[process], *conflicts)
+        database.clock += 1
+        latest[process] = database.clock
+        steps = [["r", key, database.value(key, start)] for key in chosen if key not in written]
+        for key in written:
+            database.install(key, [database.clock])
+            steps.append(["w", key, database.clock])
+        run.append((process, steps))
+    if lines == "shuffled":
+        random.shuffle(run)
+    else:
+        run.sort(key=lambda transaction: transaction[0])
+    if lines == "merged":
+        places = sorted((process, random.random()) for process, _ in run)
+        run = [run[at] for at in sorted(range(size), key=lambda at: places[at][1])]
+    return [
+        {"process": process, "type": kind, "value": steps}
+        for process, steps in run
+        for kind in ("invoke", "ok")
+    ]

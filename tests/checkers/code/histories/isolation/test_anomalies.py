@@ -6,10 +6,10 @@ import re
 import pytest
 
 from quorate.checkers.code.histories import check_history
-from quorate.checkers.code.histories.isolation.levels import LEVELS
 from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
+from quorate.tests.checkers.code.histories.isolation.brute_force import LEVELS
 
 F = {"a": "append", "w": "w", "r": "r"}
 
@@ -245,3 +245,18 @@ def test_a_number_beside_the_text_that_spells_it_is_a_doubt():
     for events in (keys, history('wx1 | rx"1"'), history('ax1 | rx["1"]')):
         assert OmissionKind.MIXED_TYPES in [one.kind for one in check_history(events).omissions]
     assert not check_history(history("ax1 | rx[2]")).omissions
+
+
+@pytest.mark.parametrize(
+    ("text", "sentence"),
+    [
+        ("ax1 | ax2 | rx[2]", "T3 read key x as [2], which has the 2 that T2 appended, but lacks"),
+        ("ax1 | ax2 | rx[2,1]", "has the 2 that T2 appended before the 1 that T1 appended"),
+        ("ax1 | rx", "T2 read key x as null, and so missed"),
+        ("wy7 wx1 | rx7", "nobody wrote 7 to it"),
+        ("wx1 | rx1 wx2 | rx1", "the 2 that T1 wrote after it had read 1 too"),
+        ("wx1 | wx2 | rx1", "If key x got 2 before 1: key x got the 1"),
+    ],
+)
+def test_a_sentence_says_only_what_the_history_shows(text, sentence):
+    assert sentence in "\n".join(check_history(history(text, in_turn=True)).why)

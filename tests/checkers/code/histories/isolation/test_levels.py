@@ -28,9 +28,32 @@ def small(seed, lists):
     return events
 
 
-def assert_is_true(edge, source, target):
-    """Read the sentence of a dependency, and look for its facts in the two transactions."""
-    if edge.kind == "real time":
+def assert_cycles_are_true(anomaly):
+    for cycle in anomaly.cycles:
+        ends = [(edge.source, edge.target) for edge in cycle.edges]
+        assert [a for a, _ in ends[1:] + ends[:1]] == [b for _, b in ends]
+        for edge in cycle.edges:
+            assert_is_true(edge, anomaly.transactions, cycle.assumed)
+    if 1 < len(anomaly.cycles) == anomaly.count:
+        assert_cases_are_complete(anomaly.cycles)
+
+
+def assert_cases_are_complete(cases):
+    """Ask Z3 for an order of the writes that meets none of the conditions."""
+    solver = z3.SolverFor("QF_IDL")
+    for cycle in cases:
+        orders = re.findall(r"key (\d+) got (\d+) before (\d+)", cycle.condition)
+        solver.add(z3.Or([z3.Int(f"{key} {a}") > z3.Int(f"{key} {b}") for key, a, b in orders]))
+    assert solver.check() == z3.unsat
+
+
+def assert_is_true(edge, transactions, assumed):
+    """Read the sentence of a dependency, and look for its facts in the transactions."""
+    source = transactions[edge.source]
+    target = transactions[edge.target]
+    if edge.kind == "process":
+        assert source.process == target.process
+    if edge.kind in ("real time", "process"):
         assert source.answered < target.call
         return
     key = int(re.search(r"key (\d+)", edge.sentence)[1])
@@ -40,7 +63,14 @@ def assert_is_true(edge, source, target):
         return [x for f, other, x in steps if other == key and (f == "r") == reads]
 
     if edge.kind == "ww":
-        later, earlier = map(int, re.findall(r"(?:appended|wrote) (\d+)", edge.sentence))
+        earlier, later = map(int, re.findall(r"the (\d+) that", edge.sentence))
+        if witness := re.match(r"T(\d+) read", edge.sentence):
+            lists = values(transactions[int(witness[1]) - 1], reads=True)
+            shown = [earlier] if "lacks" in edge.sentence else [earlier, later]
+            assert shown in [[x for x in read if x in (earlier, later)] for read in lists]
+        else:
+            earlier, later = later, earlier
+            assert f"key {key} got {earlier} before {later}" in assumed
         assert earlier in values(source, reads=False)
         assert later in values(target, reads=False)
         return
@@ -49,6 +79,8 @@ def assert_is_true(edge, source, target):
     seen = [value in (x if isinstance(x, tuple) else [x]) for x in values(reader, reads=True)]
     assert value in values(writer, reads=False)
     assert (edge.kind == "wr") in seen
+    if also := re.search(r"had read (\d+) too", edge.sentence):
+        assert int(also[1]) in values(writer, reads=True)
 
 
 @pytest.mark.parametrize("lists", [True, False])
@@ -63,11 +95,7 @@ def test_small_histories_satisfy_the_levels_that_brute_force_finds(lists):
         assert (found.satisfied, [*right, *found.violated]) == (right, [*brute_force.LEVELS]), seed
         strongest[len(right)] += 1
         for anomaly in found.anomalies:
-            for cycle in anomaly.cycles:
-                ends = [(edge.source, edge.target) for edge in cycle.edges]
-                assert [a for a, _ in ends[1:] + ends[:1]] == [b for _, b in ends]
-                for edge, (a, b) in zip(cycle.edges, ends, strict=True):
-                    assert_is_true(edge, anomaly.transactions[a], anomaly.transactions[b])
+            assert_cycles_are_true(anomaly)
     assert set(strongest) == {0, 1, 2, 3, 5, 6}
 
 
