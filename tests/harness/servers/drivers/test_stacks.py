@@ -25,8 +25,13 @@ def withdraw(request, database):
     def start(*args, **options):
         if inspect.iscoroutinefunction(stack):
             return asyncio.create_task(stack(*args, **options))
-        future = asyncio.get_running_loop().create_future()
-        threading.Thread(target=lambda: future.set_result(stack(*args, **options))).start()
+        loop = asyncio.get_running_loop()
+        future = loop.create_future()
+
+        def work():
+            loop.call_soon_threadsafe(future.set_result, stack(*args, **options))
+
+        threading.Thread(target=work).start()
         return future
 
     yield start
