@@ -108,6 +108,8 @@ class OtherSizeCheck:
 
 PYTHON = "python"
 """The name of the engine that runs a spec under CPython."""
+SWARM = "swarm"
+"""The name of the engine that takes long random runs."""
 
 
 @dataclass(frozen=True)
@@ -337,7 +339,8 @@ class CheckResult:
         and `exchanged_bytes` from one actor of a cluster to another.
     17. `stopped_by` is the cause that ended the search, to which `reason` may add figures and
         advice. `open_for` names the properties of which `reason` says why they are undecided.
-    18. `would_help` names changes to the command or the spec that may finish a failed proof.
+    18. `would_help` names changes to the command or the spec that may finish a failed proof, or
+        the command for random runs after a search that has reached a limit.
     19. `coroutines` is the opinion of the real coroutines on a spec with processes.
     20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
         stands for one that there was no time for.

@@ -38,8 +38,8 @@ os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pyte
 # Most checks here are about something else, and would each spend up to a second on it.
 os.environ.setdefault("QUORATE_CONFIRM", "none")
 
-# The same goes for campaigns on code, where each larger instance has to be compiled.
-os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20")
+# The same goes for campaigns on code and reviews, where each larger instance has to be compiled.
+os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20,review_steps=0")
 
 # The threads of OpenBLAS spin for a while in every process that imports NumPy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")

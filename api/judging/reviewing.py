@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import product
 
+from ...checkers.code.stages import CampaignCounts
 from ...checkers.specs.review.inputs import (
     TOGETHER,
     Parameters,
@@ -90,6 +91,7 @@ def subject_of(
         under_python=partial(under_python, model),
         fixed_bounds=sizes.names.fixed,
         unwound=partial(unwound, model),
+        random_steps=CampaignCounts.configured().review_steps,
     )
 
 
@@ -121,6 +123,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
     for key in accepted.keys() - {*claims, DEADLOCK}:
         raise unknown(f"claim of {name} in `empty`", key, claims)
+    values = _sizes(model, parameters, sizes)
     return ReviewedInstance(
         name=f"{name} {given}".strip() or "the defaults",
         parameters=parameters,
@@ -130,7 +133,8 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
         states=(entry and entry.distinct) or 0,
         accepted={} if given else accepted,
         broken=_broken(model, (entry for entry in model.instances if entry.parameters == own)),
-        sizes=_sizes(model, parameters, sizes),
+        sizes=values,
+        node_sets=tuple(name for name in sizes.node_sets if name in values),
         command=partial(_command, model, settings),
     )
 

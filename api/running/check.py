@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
-from ...checkers.result import PYTHON, CheckResult
+from ...checkers.result import PYTHON, SWARM, CheckResult
 from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
 from ..catalog.registry import Model
@@ -29,7 +30,8 @@ def run(
 
     Pass `instance` if it has already been built from these settings.
     """
-    make = {EXPLORE: runnable, PYTHON: under_python}.get(engine, build)
+    limits = replace(limits, at_random=engine == SWARM)
+    make = {EXPLORE: runnable, SWARM: runnable, PYTHON: under_python}.get(engine, build)
     instance = instance or make(model, settings.parameters, settings.flaws)
     instance, result = decided_with_coroutines(
         engine, model, instance, settings, limits, quiet=quiet

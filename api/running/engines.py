@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.result import PYTHON, CheckResult, SymmetryObstacle
+from ...checkers.result import PYTHON, SWARM, CheckResult, SymmetryObstacle
 from ...checkers.specs.second_opinion.entry_points import engine_alone
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind, TrapKind
@@ -20,7 +20,7 @@ from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from ..observer import ProgressMeter, doing, notify, progress_meter, running_user_code
 from .advice import SpeedupAdvisor
-from .instances import build, implementation
+from .instances import build, implementation, under_python
 
 EXPLORE = "explore"
 PROVE = "prove"
@@ -59,6 +59,8 @@ class CheckLimits:
     shortest_runs: float = 0
     proposals_up_to: float = 1 << 20  # which take a tenth of a second
     operator: bool = False
+    at_random: bool = False
+    """If CPython has to take over, it takes random runs too."""
 
     def given(self, *names: str) -> dict[str, object]:
         """The values of those of these fields that are set, by the names of their options."""
@@ -171,6 +173,8 @@ def _python(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.second_opinion.plain_search import search_under_cpython
 
     limits = job.limits
+    if limits.at_random:
+        return _swarm(job)
     settings = job.settings
     result = search_under_cpython(
         job.instance,
@@ -186,6 +190,27 @@ def _python(job: _EngineInputs) -> CheckResult:
         symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry else (),
         unskipped=why if settings.partial_order else "",
     )
+
+
+def _swarm(job: _EngineInputs) -> CheckResult:
+    return _for_each_seed(job, _one_swarm)
+
+
+def _one_swarm(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.stateful.swarm.limits import DEPTH, SECONDS, SwarmLimits
+    from ...checkers.specs.stateful.swarm.plain import swarm_under_cpython
+    from ...checkers.specs.stateful.swarm.search import swarm
+
+    limits = job.limits
+    budget = SwarmLimits(
+        runs=limits.runs,
+        time_limit=limits.time_limit or (None if limits.runs else SECONDS),
+        depth=limits.max_depth or DEPTH,
+        seed=limits.seed or 0,
+    )
+    search = swarm if job.instance.compiled else swarm_under_cpython
+    properties = job.settings.properties
+    return search(job.instance, properties=properties, budget=budget, progress=job.progress.say)
 
 
 def _stateful(job: _EngineInputs) -> CheckResult:
@@ -278,6 +303,7 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
         settings=job.settings,
         limits=limits,
         watched=job.watched,
+        compiled=job.instance.compiled,
     )
     first = limits.seed or 0
     searches = MultiSeedSearch(
@@ -298,8 +324,12 @@ def _with_seed(
     settings: CheckSettings,
     limits: CheckLimits,
     watched: TrapKind | None,
+    compiled: bool,
 ) -> CheckResult:
-    instance = build(model, settings.parameters, settings.flaws).watched(watched)
+    if compiled:
+        instance = build(model, settings.parameters, settings.flaws).watched(watched)
+    else:
+        instance = under_python(model, settings.parameters, settings.flaws)
     limits = replace(limits, seed=seed)
     with progress_meter(quiet=True) as progress:
         return search(_EngineInputs(model, instance, settings, limits, progress))
@@ -377,6 +407,7 @@ _ENGINES = {
     PYTHON: _EngineEntry(_python, _SEARCH),
     "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit --operator"),
     "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
+    SWARM: _EngineEntry(_swarm, f"--runs --max-depth --time-limit {_SEEDS}"),
     "bmc": _EngineEntry(_bmc, "--max-depth --time-limit"),
     "induction": _EngineEntry(_induction, "--k --time-limit"),
     PROVE: _EngineEntry(_prove, "--time-limit"),

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from ...checkers.result import (
     PYTHON,
+    SWARM,
     CheckResult,
     SecondOpinion,
     SuggestedCommand,
@@ -31,6 +32,7 @@ from ...traces.claims.explanation import explain_violation
 from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
+from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..folders import DEFAULT_TRACE_DIR
@@ -115,7 +117,11 @@ def finished(
         result,
         violations=tuple(map(signed, result.violations)),
         unproved=tuple(map(signed, result.unproved)),
-        would_help=(*_inference(model, settings, instance, result, engine), *result.would_help),
+        would_help=(
+            *_inference(model, settings, instance, result, engine),
+            *result.would_help,
+            *_random_runs(model, settings, instance, result, engine),
+        ),
         fair_runs={**result.fair_runs, **{lasso.property: True for lasso in _lassos(result)}},
         progress_assumptions={
             item.name: progress_assumptions(instance.ir, item)
@@ -166,6 +172,26 @@ def _inference(
     for name in goals:
         words += ["--property", name]
     return [SuggestedCommand(shlex.join(words))]
+
+
+def _random_runs(
+    model: Model, settings: CheckSettings, instance: Instance, result: CheckResult, engine: str
+) -> list[str]:
+    """The command for random runs of the same instance, if a limit has ended a search."""
+    is_at_limit = result.verdict is Verdict.INCONCLUSIVE and result.stopped_by
+    if not is_at_limit or engine not in (EXPLORE, PYTHON, "bmc"):
+        return []
+    named = settings.given.properties or settings.lent_properties
+    possible = PropertyKind.ALWAYS_POSSIBLE
+    unjudged = [DEADLOCK, *(p.name for p in instance.ir.properties if p.kind is possible)]
+    claims = [name for name in named if name not in unjudged]
+    if named and not claims:
+        return []
+    words = ["quorate", "check", model.name]
+    words += instance_options(settings, stored(instance.parameters))
+    for name in claims:
+        words += ["--property", name]
+    return [SuggestedCommand(shlex.join([*words, "--engine", SWARM]))]
 
 
 def _lassos(result: CheckResult) -> list[Violation]:

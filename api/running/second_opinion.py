@@ -9,7 +9,7 @@ from functools import partial
 from typing import NamedTuple
 
 from ...checkers.errors import CheckpointOfOtherCode, InternalDisagreement
-from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict
+from ...checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion, Verdict
 from ...checkers.specs.confirmed_instances import (
     confirmed_or_uncompiled,
     opinion_on,
@@ -103,7 +103,10 @@ class _CompiledCheck:
             try:
                 search = self._search()
             except SpecErrors as errors:  # Some limits show only in native code.
-                if self.engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
+                if (
+                    self.engine not in (EXPLORE, SWARM)
+                    or errors.diagnostics[0].code is not Code.SIZE
+                ):
                     raise
                 return self._plain_search(self.engine, self.limits, refused=errors)
             except InternalDisagreement:
@@ -179,7 +182,7 @@ class _CompiledCheck:
         if opinion.difference:
             return self._overruled(result, opinion)
         result = replace(result, second_opinion=opinion, shortest_runs=())
-        if self.engine == EXPLORE and result.at_capacity and self.seconds:
+        if self.engine in (EXPLORE, SWARM) and result.at_capacity and self.seconds:
             return self._beyond_capacity(result)
         return self.instance, result
 
@@ -206,7 +209,7 @@ class _CompiledCheck:
 
 def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:
     """The limits of the plain engine when it takes over from another."""
-    if limits.time_limit or engine in (EXPLORE, PYTHON):
+    if limits.time_limit or engine in (EXPLORE, PYTHON, SWARM):
         return limits
     return replace(limits, time_limit=_UNASKED)
 

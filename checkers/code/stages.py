@@ -41,7 +41,7 @@ def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
 
 @dataclass(frozen=True)
 class CampaignCounts:
-    """The amounts of work. Each but the first is divided among the instances; 0 skips its stage."""
+    """The amounts of work. That of a stage is divided among the instances; 0 skips the stage."""
 
     states: int = 5_000
     """The most states of an instance that counts as small."""
@@ -49,6 +49,8 @@ class CampaignCounts:
     """None, here and below, stands for the default of the stage."""
     crashes: int | None = None
     schedules: int | None = None
+    review_steps: int = 400_000
+    """The steps of each search that `quorate review` makes with random runs."""
 
     def skips(self, stage: CampaignStage) -> bool:
         """True if the count of a stage is 0."""

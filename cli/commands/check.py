@@ -41,14 +41,17 @@ from ..terminal.status import guarded
 
 _ENGINE_HELP = (
     "explore: every reachable state. python: the same, under CPython alone. "
-    "stateful: random runs. simulate: seeded runs under faults. "
+    "swarm: long random runs. stateful: short ones, also with code. "
+    "simulate: seeded runs under faults. "
     "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
     "prove: the same, for any number of nodes."
 )
-RunsOption = Annotated[int | None, int_option("Number of random runs (stateful only).")]
-SeedOption = Annotated[int | None, int_option("Random seed (stateful, simulate). Default: 0.", 0)]
+RunsOption = Annotated[int | None, int_option("Number of random runs (swarm, stateful).")]
+SeedOption = Annotated[
+    int | None, int_option("Random seed (swarm, stateful, simulate). Default: 0.", 0)
+]
 SeedsOption = Annotated[
-    int | None, int_option("Number of seeds to try, from --seed on (stateful, simulate).")
+    int | None, int_option("Number of seeds to try, from --seed on (swarm, stateful, simulate).")
 ]
 OperatorOption = Annotated[
     bool, typer.Option("--operator", help="Mix addresses and folders up (simulate).")

@@ -16,11 +16,12 @@ from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import heading, show
+from ..terminal.screen import heading, show, to_copy
 from ..terminal.status import guarded
 
 _SHOWN = 3
 """Lines of each list, without `--verbose`."""
+_STEPS_SHOWN = 10
 
 
 def _on_interrupt(model: str, json: str | None, **_: Any) -> None:
@@ -60,8 +61,12 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     yield f"{result.model}: {result.tally}"
     for kind, findings in result.by_kind.items():
         yield heading(kind.heading)
-        every = verbose or kind.is_empty or kind.is_violation
-        yield from _listed([_told(finding) for finding in findings], every=every)
+        if kind.is_violation:
+            for finding in findings:
+                yield from _violation(finding)
+        else:
+            every = verbose or kind.is_empty
+            yield from _listed([_told(finding) for finding in findings], every=every)
         yield f"  → {kind.advice}"
     if verbose and result.claims(ClaimStrength.TESTED):
         yield heading("Claims that can fail")
@@ -74,6 +79,9 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     if result.also_holding:
         yield heading("The claims also hold with")
         yield f"  {'; '.join(result.also_holding)}"
+    if result.sampled:
+        yield heading("Random runs found no violation with")
+        yield from _listed(result.sampled, every=verbose)
     if result.unchecked:
         yield heading("Not checked")
         yield from _listed(result.unchecked, every=verbose)
@@ -86,6 +94,16 @@ def _details(result: ReviewResult) -> Iterator[Line]:
 def _told(finding: ReviewFinding) -> str:
     place = f"{finding.file}:{finding.line}: " if finding.file else ""
     return place + finding.sentence + (f"\n    {finding.command}" if finding.command else "")
+
+
+def _violation(finding: ReviewFinding) -> Iterator[Line]:
+    yield f"  {_told(dataclasses.replace(finding, command=''))}"
+    steps = [f"    {number:3}  {step}" for number, step in enumerate(finding.run, 1)]
+    if len(steps) > _STEPS_SHOWN and not is_verbose():
+        steps[: 1 - _STEPS_SHOWN] = ["    ...  -v shows all steps"]
+    yield from steps
+    if finding.command:
+        yield to_copy("   ", finding.command)
 
 
 def _listed(texts: list[str], *, every: bool) -> Iterator[str]:

@@ -598,6 +598,7 @@ class OmissionKind(BaseKind):
     # Of mutants, versions and exported modules
     UNDECIDED_CLAIM = _DOUBT, "claims that may be empty: {}", "review one instance, or for longer"
     UNCHECKED_NEARBY = _LIMIT, "{}", "raise --time-limit, or run `quorate check` with these values"
+    PAST_ERROR = _LIMIT, "runs past an error: {}", "run `quorate check` with these values"
     UNDECIDED_MUTANT = _DOUBT, "{}", "mutate a smaller instance"
     NO_MUTANT = _DOUBT, "no mutant was judged", "mutate the model that defines the actions"
     UNJUDGED_VERSION = _DOUBT, "versions without a result: {}", "make the adapter work with them"

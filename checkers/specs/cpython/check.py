@@ -56,9 +56,11 @@ def check(
     deadlock: bool = False,
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
+    search: CPythonStateSearch | None = None,
 ) -> CheckResult:
     """Check the named properties, or all. `meta` describes the instance for its traces.
 
+    A `search` takes the place of the one that goes level by level.
     Raises UsageError for an unknown name, DeclarationError for a spec that has no meaning.
     """
     known = [*machine.rules.claims, *machine.rules.refinements]
@@ -70,7 +72,7 @@ def check(
     kinds = [one.kind for one in machine.rules.claims.values() if one.name in names]
     graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
     limits = limits._replace(depth=limits.depth or DEEPEST)
-    search = CPythonStateSearch(machine, names, limits, deadlock=deadlock, graph=graph)
+    search = search or CPythonStateSearch(machine, names, limits, deadlock=deadlock, graph=graph)
     left = [name for name in known if name not in names]
     under_way = _CPythonModelCheck(search, meta, names, left)
     search.on_tick = lambda: under_way.report(progress, announce)

@@ -10,6 +10,7 @@ from .claims import ClaimStrengthReview, SharedReviewHints
 from .fairness import FairFaultFinder
 from .inputs import ReviewedModel
 from .nearby import NearbyInstanceChecker
+from .random_runs import RandomRunChecker
 from .result import ClaimStrength, ClaimStrengthRating, FindingKind, ReviewFinding, ReviewResult
 from .session import ReviewScheduler, ReviewTask
 from .usage import UnusedSpecPartFinder
@@ -37,6 +38,7 @@ def review(
     claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]
     usage = UnusedSpecPartFinder(session, sorted(claims, key=lambda one: one.case.states))
     nearby = NearbyInstanceChecker(session, usage.claims, int(min(_RATE * time_limit, 1 << 40)))
+    runs = RandomRunChecker(session, usage.claims, nearby)
     fair = FairFaultFinder(session, usage.claims)
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
@@ -46,6 +48,7 @@ def review(
     parts += [
         ReviewTask("larger instances and faults", nearby.run(), delay=1, weight=nearby.weight),
         ReviewTask("the fairness of faults", fair.run(), delay=1),
+        ReviewTask("random runs", runs.run(), delay=_LEAD),
         ReviewTask("options", usage.combinations(), delay=1),
         ReviewTask("guards and branches", usage.coverage(), delay=_LEAD),
         ReviewTask("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
@@ -56,7 +59,13 @@ def review(
     except KeyboardInterrupt:
         interrupted = True
     ratings = [one.rating(name) for one in claims for name in one.case.claims]
-    findings = [*_merged(claims), *nearby.findings(), *fair.findings(), *usage.findings]
+    findings = [
+        *_merged(claims),
+        *nearby.findings(),
+        *runs.findings(),
+        *fair.findings(),
+        *usage.findings,
+    ]
     return ReviewResult(
         model=subject.name,
         instances=tuple(case.name for case in subject.cases),
@@ -66,6 +75,7 @@ def review(
         seconds=time.monotonic() - begun,
         interrupted=interrupted,
         nearby=tuple(nearby.checks()),
+        random_runs=tuple(runs.checks()),
     )
 
 

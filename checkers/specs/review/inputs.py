@@ -38,6 +38,8 @@ class ReviewedInstance:
     broken: Mapping[str, frozenset[str]] = field(default_factory=dict)
     sizes: Mapping[str, int] = field(default_factory=dict)
     command: Callable[[Parameters, str], str] = lambda *_: ""
+    node_sets: tuple[str, ...] = ()
+    """The `sizes` that are numbers of nodes."""
 
 
 @dataclass(frozen=True)
@@ -98,3 +100,5 @@ class ReviewedModel:
     under_python: Callable[[Parameters, tuple[str, ...]], Instance] | None = None
     fixed_bounds: tuple[str, ...] = ()
     unwound: Callable[[Instance, CheckResult], Instance | None] = lambda *_: None
+    random_steps: int = 0
+    """The steps of each search with random runs."""

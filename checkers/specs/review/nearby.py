@@ -76,7 +76,7 @@ class NearbyInstanceChecker:
             key = frozenset({**case.parameters, **changes}.items())
             claims = [name for name in one.base.holding if (key, name) not in self._asked]
             self._asked |= {(key, name) for name in claims}
-            excuses = {name: _excuse(subject, case, changes, name) for name in claims}
+            excuses = {name: excuse(subject, case, changes, name) for name in claims}
             for why in dict.fromkeys(excuses.values()):
                 some = [name for name in claims if excuses[name] == why]
                 trial = _Trial(case, changes, kind, some, faults)
@@ -94,7 +94,7 @@ class NearbyInstanceChecker:
             found = found or NearbyVerdicts(reason="the check has reached a limit")
             trial.holding += found.holding
             for name, remark in found.violated.items():  # it may be an assertion
-                if not _excuse(self.session.subject, trial.case, trial.changes, name):
+                if not excuse(self.session.subject, trial.case, trial.changes, name):
                     trial.violated[name] = remark
             left = [name for name in trial.open if name not in {*found.violated, *found.holding}]
             is_stuck = left == trial.open or not found.violated
@@ -103,6 +103,11 @@ class NearbyInstanceChecker:
             yield
             if is_stuck:
                 return
+
+    def violated_in_larger(self) -> set[str]:
+        """The claims that a larger size is known to violate by now."""
+        larger = (trial for trial in self._every if trial.kind is FindingKind.LARGER)
+        return {name for trial in larger for name in trial.violated}
 
     def findings(self) -> Iterator[ReviewFinding]:
         """A finding for each claim and change, with the command for the smallest instance."""
@@ -173,7 +178,7 @@ def _faults(
                 yield {option.name: other}, idle
 
 
-def _excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, claim: str) -> str:
+def excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, claim: str) -> str:
     """The reason not to check a claim: a known limit, or a violation with no more than this."""
     for name in changes:
         if why := subject.limits.get((name, claim)):

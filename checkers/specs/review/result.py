@@ -121,6 +121,7 @@ class ReviewFinding:
     """One thing to act on. `text` is a sentence about `subject`, true in all of `instances`.
 
     A violation beyond them has the `change` of their parameters, and the `command` that shows it.
+    If random runs have found it, `run` has the steps that are left after shrinking.
     """
 
     kind: FindingKind
@@ -131,6 +132,7 @@ class ReviewFinding:
     line: int = 0
     change: str = ""
     command: str = ""
+    run: tuple[str, ...] = ()
 
     @property
     def sentence(self) -> str:
@@ -172,13 +174,28 @@ class NearbyCheck:
 
 
 @dataclass(frozen=True)
+class RandomRunsCheck:
+    """Random runs that violated none of `claims`, in an instance with a `change` of its sizes.
+
+    `why` says what they left out or, if there are no `steps`, why none were taken.
+    """
+
+    instance: str
+    change: str = ""
+    steps: int = 0
+    claims: tuple[str, ...] = ()
+    why: str = ""
+
+
+@dataclass(frozen=True)
 class ReviewResult:
     """All that a review has found.
 
-    1. `findings` are in the order of their kinds, and rest on complete searches only.
+    1. `findings` are in the order of their kinds, and rest on counterexamples or complete searches.
     2. `ratings` has each claim of each instance in `instances`.
     3. `unfinished` says what there was no time for, or what could not be done.
     4. `nearby` has the checks in larger instances, and with faults that no instance switches on.
+    5. `random_runs` has the searches at far larger sizes that found nothing.
     """
 
     model: str
@@ -189,6 +206,7 @@ class ReviewResult:
     seconds: float = 0.0
     interrupted: bool = False
     nearby: tuple[NearbyCheck, ...] = ()
+    random_runs: tuple[RandomRunsCheck, ...] = ()
 
     @property
     def also_holding(self) -> list[str]:
@@ -200,12 +218,25 @@ class ReviewResult:
         return [change.replace(" ", " and ") for change in holding]
 
     @property
+    def sampled(self) -> list[str]:
+        """A line for each search with random runs that found nothing."""
+        return [
+            f"{runs.change} (in {runs.instance}): {counted(runs.steps, 'step')}, "
+            f"for {', '.join(runs.claims) or 'assertions'}"
+            for runs in self.random_runs
+            if runs.steps
+        ]
+
+    @property
     def unchecked(self) -> list[str]:
         """A sentence for each change that has no answer, and for each reason."""
         instances: dict[tuple[str, str], list[str]] = {}
         for one in (one for one in self.nearby if one.answer is NearbyAnswer.NOT_CHECKED):
             change = one.change or "larger sizes and more faults"
             instances.setdefault((change, one.why), []).append(one.instance)
+        for runs in (runs for runs in self.random_runs if runs.why):
+            change = f"random runs with {runs.change or 'larger sizes'}"
+            instances.setdefault((change, runs.why), []).append(runs.instance)
         told = ((change, ", ".join(names), why) for (change, why), names in instances.items())
         return [f"{change} (in {names}): {why}" for change, names, why in told]
 

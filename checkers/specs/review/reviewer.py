@@ -5,10 +5,10 @@ Translations and compiled code are kept from step to step. Arguments and answers
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
@@ -381,8 +381,9 @@ class InstanceReviewer:
         effort: CheckBudget,
     ) -> NearbyVerdicts:
         """Check claims with other parameters. With `faults`, a violation needs one of the steps."""
+        search = partial(self._checked, names=claims, effort=effort)
         try:
-            other, result = self._decided({**self._case.parameters, **changes}, claims, effort)
+            other, result = self.decided({**self._case.parameters, **changes}, search)
         except (UsageError, SpecErrors, SpecProblem) as error:
             return NearbyVerdicts(reason=f"it is refused: {str(error).splitlines()[0]}")
         doubtful = [
@@ -400,19 +401,26 @@ class InstanceReviewer:
         cut_short = result.cut_short and (result.distinct_states or 0) >= effort.states
         return NearbyVerdicts(tuple(holding), violated, reason, cut_short)
 
-    def _decided(
-        self, parameters: Parameters, claims: Sequence[str], effort: CheckBudget
+    def decided(
+        self,
+        parameters: Parameters,
+        search: Callable[[Instance], CheckResult],
+        *,
+        compiles: bool = True,
     ) -> tuple[Instance, CheckResult]:
         """Check other parameters. CPython decides if a store may share an object only with them."""
-        other = self._subject.build(parameters, self._case.flaws)
+        build = self._subject.build
+        if not compiles and self._subject.under_python:
+            build = self._subject.under_python
+        other = build(parameters, self._case.flaws)
         other = other.watched() if other.compiled and may_differ(other) else other
-        result = self._checked(other, claims, effort).ended()
+        result = search(other).ended()
         is_doubtful = other.compiled and (other.difference or store_that_ran(other, result))
         if is_doubtful and self._subject.under_python:
             other = self._subject.under_python(parameters, self._case.flaws)
-            result = self._checked(other, claims, effort).ended()
+            result = search(other).ended()
         if variant := self._subject.unwound(other, result):
-            other, result = variant, self._checked(variant, claims, effort).ended()
+            other, result = variant, search(variant).ended()
         return other, result
 
     def _past_errors(self, other: Instance, result: CheckResult, effort: CheckBudget) -> list[str]:

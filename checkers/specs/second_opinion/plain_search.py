@@ -12,7 +12,7 @@ from ....traces.trace import TraceMeta, stored
 from ...errors import InternalDisagreement
 from ...result import PYTHON, CheckResult, Violation
 from ..cpython.check import check
-from ..cpython.search import PythonSearchLimits
+from ..cpython.search import CPythonStateSearch, PythonSearchLimits
 
 
 def search_under_cpython(
@@ -23,6 +23,7 @@ def search_under_cpython(
     deadlock: bool = False,
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
+    search: CPythonStateSearch | None = None,
 ) -> CheckResult:
     """The plain engine alone. See `under_python`."""
     outline = instance.ir
@@ -40,6 +41,7 @@ def search_under_cpython(
             deadlock=deadlock,
             progress=progress,
             announce=announce,
+            search=search,
         )
     violations = tuple(_explained(one, instance) for one in result.violations)
     return replace(result, violations=violations, not_compiled=instance.not_compiled)

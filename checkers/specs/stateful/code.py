@@ -15,8 +15,9 @@ _CAPACITY = 1 << 10
 class CompiledCodeTrapped(Exception):
     """Compiled code trapped, in an action (`of_step`) or in a property, constraint or mapping."""
 
-    def __init__(self, of_step: bool = False) -> None:
+    def __init__(self, of_step: bool = False, number: int = 0) -> None:
         super().__init__()
+        self.number = number
         self.of_step = of_step
 
 
@@ -120,8 +121,9 @@ class CompiledSpecCaller:
         return int.from_bytes(self._written[:size], "little")
 
     def _trapped(self, of_step: bool = False) -> CompiledCodeTrapped:
+        trapped = CompiledCodeTrapped(of_step, self._trap.value)
         self._trap.value = 0
-        return CompiledCodeTrapped(of_step)
+        return trapped
 
 
 _ARGUMENTS = {

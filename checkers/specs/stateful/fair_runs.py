@@ -25,7 +25,6 @@ from ....support.plurals import counted
 from ...result import Violation
 from .code import CompiledCodeTrapped
 from .findings import FailureShrinker
-from .stepper import BOUNDS, PropertyHit
 from .walk import RandomWalk, RandomWalker, shortened
 
 FREE, SHARE = 2000, 20
@@ -85,9 +84,13 @@ class LivenessFuzzer:
         self._steps = steps
         self._spent = 0
 
+    def is_due(self, drawn: int) -> bool:
+        """True if the `drawn` random steps so far pay for another fair run."""
+        return bool(self._claims) and self._spent <= FREE * len(self._claims) + drawn // SHARE
+
     def go_on(self, walk: RandomWalk, drawn: int, deadline: Deadline) -> Violation | None:
-        """Continue a run without a finding, if the `drawn` random steps so far pay for that."""
-        if not self._claims or self._spent > FREE * len(self._claims) + drawn // SHARE:
+        """Continue a run without a finding, if that `is_due`."""
+        if not self.is_due(drawn):
             return None
         claim = next(self._turns)
         case = _BoundLivenessClaim(claim, self._chance.choice(claim.cases).arguments)
@@ -235,8 +238,8 @@ class _BoundLivenessClaim:
                 met_at.update(dict.fromkeys(move.obligations, len(walk.states)))
                 self._claim.walker.take(walk, move.action, move.target)
                 steps -= is_fair
-        except CompiledCodeTrapped as valueless:
-            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as trapped:
+            walk.end_at(trapped)
         return None
 
     def _options(

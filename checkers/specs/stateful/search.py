@@ -22,6 +22,7 @@ from ...result import (
     WITNESSES_REACHED,
     CheckResult,
     PropertyVerdict,
+    RandomSearchCoverage,
     Verdict,
     Violation,
     conclusion,
@@ -202,7 +203,7 @@ class RandomSearch:
         if self.violations:
             (verdict, reason), remarks = conclusion(self.violations), ()
         names = [action.name for action in self.ir.actions]
-        reach = self.coverage.reach()
+        reach = self._reach()
         return CheckResult(
             engine=self.engine,
             verdict=verdict,
@@ -225,6 +226,9 @@ class RandomSearch:
             remarks=remarks,
             fair_runs={v.property: True for v in self.violations if v.property in self.claims},
         )
+
+    def _reach(self) -> RandomSearchCoverage:
+        return self.coverage.reach()
 
     def _explained(self, reason: str) -> str:
         """Extend the reason for stopping to the reason for an inconclusive verdict."""

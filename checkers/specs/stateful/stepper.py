@@ -80,7 +80,10 @@ class CompiledStepper:
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
             raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
-        self._native, self._code = native, CompiledSpecCaller(native)
+        self.native = native
+        self.abstract_specs = abstract[:-1]
+        """The code of the specs that this one refines."""
+        self._code = CompiledSpecCaller(native)
         self._refined = [CompiledSpecCaller(one) for one in abstract]
         self._names = [f"expand_by_{number}" for number in range(len(subsets))]
         named = {item.name: item for item in ir.properties}
@@ -92,23 +95,23 @@ class CompiledStepper:
             for action in ir.actions
         ]
         self._plain, self._given, *self._branches = self._masks()
-        self.masks = [_bits(native.codec.layout.parts[one.name]) for one in ir.variables]
+        self.masks = [bits_of(native.codec.layout.parts[one.name]) for one in ir.variables]
         """The bits of each variable of the spec."""
         self._taken = 0
 
     def _codec(self, names: Sequence[str], universe: Universe) -> StateCodec:
         """Reads some variables of a packed state."""
         variables = [self.noted.ir.variable(name) for name in names]
-        return StateCodec(variables, self._native.codec.layout, universe)
+        return StateCodec(variables, self.native.codec.layout, universe)
 
     def _masks(self) -> list[int]:
         """Return the bit masks of the spec's variables, of step arguments, and of each branch."""
-        parts = self._native.codec.layout.parts
+        parts = self.native.codec.layout.parts
         own = [variable.name for variable in self.ir.variables]
         given = list(self.noted.given)
         branches = [variable.name for variable in self.noted.ir.variables][len(own) + len(given) :]
         groups = [own, given, *([name] for name in branches)]
-        return [sum(_bits(parts[name]) for name in names) for names in groups]
+        return [sum(bits_of(parts[name]) for name in names) for names in groups]
 
     def unpack(self, state: int) -> State:
         """The values of the spec's variables in a packed state."""
@@ -134,7 +137,7 @@ class CompiledStepper:
         return has_choice(self.ir.actions[action].body)
 
     def _words(self, state: int) -> Sequence[int]:
-        count = self._native.words
+        count = self.native.words
         return struct.unpack(f"<{count}Q", state.to_bytes(8 * count, "little"))
 
     # Steps
@@ -215,7 +218,7 @@ class CompiledStepper:
                 yield PropertyHit(refinement.name, "refinement")
 
 
-def _bits(part: FieldPosition) -> int:
+def bits_of(part: FieldPosition) -> int:
     """The bits of a variable, in a packed state."""
     layout = part.layout
     width = layout.width if layout.small else 64 * layout.words

@@ -31,6 +31,13 @@ class RandomWalk:
     witnesses: dict[PropertyHit, int] = field(default_factory=dict)
     observed: Observed = ()
     """The result for the last state. Most steps repeat it, and it need not be recorded again."""
+    trap: int = 0
+    """The number of the trap, if the finding is one."""
+
+    def end_at(self, trapped: CompiledCodeTrapped) -> None:
+        """Make a trap the run's finding."""
+        self.finding = PropertyHit(BOUNDS, BOUNDS, trapped.of_step)
+        self.trap = trapped.number
 
     def until(self, length: int) -> RandomWalk:
         """Its first states, and the steps between them."""
@@ -67,8 +74,8 @@ class RandomWalker:
                 if step is None:
                     return False
                 self.take(walk, step[0], step[1])
-        except CompiledCodeTrapped as valueless:
-            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as trapped:
+            walk.end_at(trapped)
         return walk.finding is None
 
     def follow(self, initial: int, steps: Sequence[Step]) -> RandomWalk:
@@ -87,8 +94,8 @@ class RandomWalker:
         try:
             walk.finding = next(self.stepper.at_start(initial), None)
             self._judge(walk, self.stepper.in_state(initial), 1)
-        except CompiledCodeTrapped:
-            walk.finding = PropertyHit(BOUNDS, BOUNDS)
+        except CompiledCodeTrapped as trapped:
+            walk.end_at(trapped)
         return walk
 
     def take(self, walk: RandomWalk, action: int, target: int) -> None:
@@ -103,8 +110,8 @@ class RandomWalker:
             if (found := stepper.in_state(state)) is not walk.observed:
                 walk.observed = found
                 self._judge(walk, found, len(walk.states))
-        except CompiledCodeTrapped:
-            walk.finding = PropertyHit(BOUNDS, BOUNDS)
+        except CompiledCodeTrapped as trapped:
+            walk.end_at(trapped)
 
     def moves(self, walk: RandomWalk, action: int) -> list[int]:
         """Return an action's successors, with notes, excluding the current state.
@@ -121,8 +128,8 @@ class RandomWalker:
             if walk.finding is not None or not self.stepper.allowed(state):
                 return []
             return self.stepper.expand(state, action)
-        except CompiledCodeTrapped as valueless:
-            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as trapped:
+            walk.end_at(trapped)
             return []
 
     def _judge(self, walk: RandomWalk, found: Observed, length: int) -> None:

@@ -53,7 +53,7 @@ def counter(quorate) -> None:
     Path("counter.py").write_text(SPEC)
 
 
-@pytest.mark.parametrize("engine", ["explore", "stateful", "simulate", "bmc", "induction"])
+@pytest.mark.parametrize("engine", ["explore", "stateful", "simulate", "bmc", "induction", "swarm"])
 @pytest.mark.parametrize(
     ("spec", "top", "name", "message"),
     [

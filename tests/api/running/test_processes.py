@@ -116,7 +116,7 @@ def test_the_correct_spec_holds(quorate, options, said):
     assert (ran.status, said in ran.out, "never taken" in ran.out) == (0, True, False), ran
 
 
-@pytest.mark.parametrize("engine", ["explore", "python", *when_deep("bmc", "stateful")])
+@pytest.mark.parametrize("engine", ["explore", "python", *when_deep("bmc", "stateful", "swarm")])
 def test_a_counterexample_shows_the_process_its_line_and_its_locals(quorate, engine):
     ran = quorate(
         "check", FILE, "--flaw", "careless", "--property", "counted", "--engine", engine, "-v"

@@ -435,6 +435,7 @@ BRIEFLY = "--confirm", "1e-9"
         ("--engine", "induction"),
         ("--engine", "stateful", "--seeds", 2),
         ("--engine", "simulate"),
+        ("--engine", "swarm", "--seeds", 2),
     ],
     ids=lambda words: " ".join(map(str, words)),
 )

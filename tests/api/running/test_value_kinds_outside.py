@@ -126,7 +126,7 @@ class Own(Spec):
 """
 
 
-@pytest.mark.parametrize("engine", ["explore", "python", "bmc", "stateful"])
+@pytest.mark.parametrize("engine", ["explore", "python", "bmc", "stateful", "swarm"])
 def test_plain_classes_and_members_of_unions_reach_every_tool(quorate: Quorate, engine) -> None:
     write(Path(), "own.py", OWN_CLASSES)
     ran = quorate(

@@ -13,6 +13,8 @@ from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
 from quorate.checkers.specs.stateful.fair_runs import LivenessFuzzer
 from quorate.checkers.specs.stateful.search import RandomSearch, RandomSearchLimits, search
+from quorate.checkers.specs.stateful.swarm.limits import SwarmLimits
+from quorate.checkers.specs.stateful.swarm.search import swarm
 from quorate.checkers.specs.symbolic import bmc, induction
 from quorate.checkers.specs.symbolic.lassos import LassoSearch
 from quorate.checkers.specs.symbolic.unrolling import TransitionUnrolling
@@ -123,6 +125,7 @@ ENGINES: dict[str, Engine] = {
     "stateful": lambda one, names: search(
         one, properties=names, budget=RandomSearchLimits(runs=60)
     ),
+    "swarm": lambda one, names: swarm(one, properties=names, budget=SwarmLimits(steps=20_000)),
 }
 both = pytest.mark.parametrize("engine", ENGINES.values(), ids=ENGINES)
 

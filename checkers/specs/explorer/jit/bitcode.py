@@ -18,8 +18,8 @@ from llvmlite import binding as llvm
 
 from .background import SubprocessCall
 
-FAMILIES = ("narrow", "wide", "runs", "graph")
-"""The search for states of one word, that for several words, sorted runs, and graph analysis."""
+FAMILIES = ("narrow", "wide", "runs", "graph", "swarm")
+"""The searches for states of one word and of several, sorted runs, graph analysis, random runs."""
 
 _FOLDER = Path(__file__).parents[1] / "kernels"
 _HEAD = b"quorate kernels "

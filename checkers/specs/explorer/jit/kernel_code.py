@@ -34,6 +34,7 @@ _NAMES = {
         *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
         *("components", "enclose", "find_prefix", "leg", "reach"),
     ),
+    "swarm": ("walk",),
 }
 
 _ARGUMENTS = 6  # at most; a C function ignores those that it does not have

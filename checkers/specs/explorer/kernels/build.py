@@ -48,6 +48,7 @@ def _kernels(family: str) -> dict[str, Any]:
     from . import flat, level, tree, visited, work_sharing
     from .graph import components, edges, paths, reach, states, survey
     from .runs import segments, sorting
+    from .swarm import walking
 
     of_search = (work_sharing.offer, visited.enter_again)
     kernels = {
@@ -65,6 +66,7 @@ def _kernels(family: str) -> dict[str, Any]:
             *(reach.climbs, reach.reach, components.components, components.enclose),
             *(paths.find_prefix, paths.leg),
         ),
+        "swarm": (walking.walk,),
     }
     return {kernel.__name__: kernel for kernel in kernels[family]}
 

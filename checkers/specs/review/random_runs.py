@@ -1,0 +1,264 @@
+"""Takes random runs at sizes well above each instance, and shrinks the sizes of a violation."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from ....language.base.diagnostics import Code, SpecErrors
+from ....language.base.kinds import ASSERTIONS
+from ....language.instance import Instance
+from ....support.errors import UsageError
+from ....support.omissions import Omission, OmissionKind, sentences
+from ....support.plurals import counted
+from ....traces.formatting import step_text
+from ...errors import SpecProblem
+from ...result import SWARM, CheckResult
+from ..stateful.swarm.limits import SwarmLimits
+from ..stateful.swarm.plain import swarm_under_cpython
+from ..stateful.swarm.search import swarm
+from .claims import ClaimStrengthReview
+from .inputs import DEADLOCK, Parameters, ReviewedInstance
+from .large_sizes import Sizes, nearest_allowed, wanted_sizes
+from .nearby import NearbyInstanceChecker, excuse
+from .result import FindingKind, RandomRunsCheck, ReviewFinding
+from .reviewer import InstanceReviewer
+from .session import ReviewScheduler
+
+_SLOWER = 100
+"""CPython takes one step for so many of compiled code."""
+_NO_TIME = "there was no time for them"
+
+
+@dataclass(frozen=True)
+class _Sample:
+    """The result of one search. `run` has the steps to the `violated` claim, if there is one."""
+
+    steps: int = 0
+    judged: tuple[str, ...] = ()
+    violated: str = ""
+    run: tuple[str, ...] = ()
+    left_out: str = ""
+    has_errors: bool = False
+    compiled: bool = True
+
+
+@dataclass(frozen=True)
+class _Trial:
+    """A search for violations of some claims, in an instance with other sizes."""
+
+    case: ReviewedInstance
+    sizes: Sizes
+    claims: tuple[str, ...]
+    sample: _Sample
+
+    @property
+    def change(self) -> str:
+        names = (name for name in self.case.sizes if name in self.sizes)
+        return " ".join(f"{name}={self.sizes[name]}" for name in names)
+
+
+@dataclass
+class RandomRunChecker:
+    """The random runs above all instances. A claim that `nearby` finds violated is left to it."""
+
+    session: ReviewScheduler
+    claims: Sequence[ClaimStrengthReview]
+    nearby: NearbyInstanceChecker
+    _trials: list[_Trial] = field(default_factory=list)
+    _violations: dict[str, _Trial] = field(default_factory=dict)  # by claim
+    _allowed: dict[object, bool] = field(default_factory=dict)
+    _finished: set[str] = field(default_factory=set)
+
+    @property
+    def _sized(self) -> list[ClaimStrengthReview]:
+        if not self.session.subject.random_steps:
+            return []
+        return [review for review in self.claims if review.case.sizes]
+
+    def run(self) -> Iterator[None]:
+        """Search all instances at large sizes, then at larger ones. Yields between steps."""
+        for review in self._sized:
+            yield from review.check()
+            large, _ = wanted_sizes(review.case)
+            before = len(self._trials)
+            yield from self._search(review, large)
+            is_slow = any(not trial.sample.compiled for trial in self._trials[before:])
+            nodes = {name: large[name] for name in review.case.node_sets}
+            bounds = {name: large[name] for name in large if name not in nodes}
+            if is_slow and review.base.compiled and nodes and bounds:  # Each half may compile.
+                yield from self._search(review, nodes)
+                yield from self._search(review, bounds)
+        for review in self._sized:
+            _, larger = wanted_sizes(review.case)
+            yield from self._search(review, larger)
+            self._finished.add(review.case.name)
+
+    def _allows(self, case: ReviewedInstance, claim: str, sizes: Sizes) -> bool:
+        subject = self.session.subject
+        if excuse(subject, case, sizes, claim):
+            return False
+        parameters = {**case.parameters, **sizes}
+        key = frozenset(parameters.items())
+        if key not in self._allowed:
+            self._allowed[key] = subject.allows(parameters)
+        return self._allowed[key]
+
+    def _search(self, review: ClaimStrengthReview, wanted: Sizes) -> Iterator[None]:
+        """Search at the sizes that each claim is meant for."""
+        if review.base.failed:
+            return
+        case = review.case
+        groups: dict[tuple[tuple[str, int], ...], list[str]] = {}
+        for claim in [name for name in case.claims if name != DEADLOCK] or [ASSERTIONS]:
+            sizes = nearest_allowed(case.sizes, wanted, partial(self._allows, case, claim))
+            groups.setdefault(tuple(sizes.items()), []).append(claim)
+        for key, claims in groups.items():
+            sizes = dict(key)
+            if any(
+                (t.case, t.sizes, list(t.claims)) == (case, sizes, claims) for t in self._trials
+            ):
+                continue
+            if sizes:
+                yield from self._search_at(case, sizes, claims)
+            else:
+                why = f"no larger size is allowed for {', '.join(claims)}"
+                self._trials.append(_Trial(case, sizes, tuple(claims), _Sample(left_out=why)))
+
+    def _search_at(self, case: ReviewedInstance, sizes: Sizes, claims: list[str]) -> Iterator[None]:
+        """Search again after each violation, which ends a search before the other claims."""
+        while not set(claims) <= {*self._violations, *self.nearby.violated_in_larger()}:
+            trial = self._try(
+                case, sizes, [name for name in claims if name not in self._violations]
+            )
+            violated = trial.sample.violated
+            if not violated:
+                self._trials.append(trial)
+            elif violated not in trial.claims:
+                stopped = _Sample(left_out="an assertion fails there")
+                self._trials.append(replace(trial, sample=stopped))
+            if (
+                violated
+                and violated not in self._violations
+                and self._allows(case, violated, sizes)
+            ):
+                self._violations[violated] = trial
+                yield from self._lower_sizes(violated)
+            yield
+            if violated not in trial.claims:
+                return
+
+    def _try(self, case: ReviewedInstance, sizes: Sizes, claims: Sequence[str]) -> _Trial:
+        steps = self.session.subject.random_steps
+        budget = SwarmLimits(
+            steps=steps, time_limit=self.session.effort().seconds, past_errors=True
+        )
+        properties = [name for name in claims if name != ASSERTIONS]
+        sample = self.session.ask(_sample, case, {**case.parameters, **sizes}, properties, budget)
+        sample = sample or _Sample(left_out="the search has reached a limit")
+        return _Trial(case, sizes, tuple(claims), sample)
+
+    def _lower_sizes(self, claim: str) -> Iterator[None]:
+        """Lower each size by bisection, as long as random runs still violate the claim."""
+        case = self._violations[claim].case
+        for name, high in self._violations[claim].sizes.items():
+            others = {n: size for n, size in self._violations[claim].sizes.items() if n != name}
+            lower = [others, *({**others, name: n} for n in range(case.sizes[name] + 1, high))]
+            at = 0  # Most sizes do not matter at all.
+            while lower and claim not in self.nearby.violated_in_larger():
+                yield
+                if not (lower[at] and self._allows(case, claim, lower[at])):
+                    del lower[at]
+                elif (trial := self._try(case, lower[at], [claim])).sample.violated == claim:
+                    self._violations[claim] = trial
+                    del lower[at:]
+                else:
+                    del lower[: at + 1]
+                at = len(lower) // 2
+
+    def findings(self) -> Iterator[ReviewFinding]:
+        """A finding for each violated claim, with the command that takes the same runs."""
+        subject = self.session.subject
+        for claim, trial in self._violations.items():
+            if claim in self.nearby.violated_in_larger():
+                continue
+            first, *others = trial.claims
+            words = [word for name in others for word in ("--property", name)]
+            words += ["--engine", SWARM, "--runs", str(subject.random_steps)]
+            run = trial.sample.run
+            text = (
+                f"is violated with {trial.change}, by a random run of {counted(len(run), 'step')}"
+            )
+            if trial.sample.has_errors:
+                text += ", although a check first meets an error, such as a value outside its type"
+            file, line = subject.places.get(claim, ("", 0))
+            yield ReviewFinding(
+                kind=FindingKind.LARGER,
+                subject=claim,
+                text=text,
+                instances=(trial.case.name,),
+                file=file,
+                line=line,
+                change=trial.change,
+                command=f"{trial.case.command(trial.sizes, first)} {shlex.join(words)}",
+                run=run,
+            )
+
+    def checks(self) -> Iterator[RandomRunsCheck]:
+        """The searches that found nothing, and the instances whose turn has not come."""
+        for trial in self._trials:
+            sample = trial.sample
+            about = trial.case.name, trial.change
+            yield RandomRunsCheck(*about, sample.steps, sample.judged, sample.left_out)
+        tried = {trial.case.name for trial in self._trials}
+        for name in (review.case.name for review in self._sized):
+            if name not in self._finished:
+                why = "there was no time for all sizes" if name in tried else _NO_TIME
+                yield RandomRunsCheck(name, why=why)
+
+
+def _sample(
+    reviewer: InstanceReviewer, parameters: Parameters, claims: Sequence[str], budget: SwarmLimits
+) -> _Sample:
+    """Take random runs in the process that does the work of a review."""
+    slow = replace(budget, steps=1 + (budget.steps or 0) // _SLOWER)
+
+    def search(instance: Instance) -> CheckResult:
+        if instance.compiled:
+            return swarm(instance, properties=claims, budget=budget)
+        return swarm_under_cpython(instance, properties=claims, budget=slow)
+
+    try:
+        try:
+            instance, result = reviewer.decided(parameters, search)
+        except SpecErrors as errors:
+            if errors.diagnostics[0].code is not Code.SIZE:
+                raise
+            instance, result = reviewer.decided(parameters, search, compiles=False)
+    except (UsageError, SpecErrors, SpecProblem) as error:
+        return _Sample(left_out=f"it is refused: {str(error).splitlines()[0]}")
+    sample = _summary(result, claims, (budget if instance.compiled else slow).steps or 0)
+    return replace(sample, compiled=instance.compiled)
+
+
+def _summary(result: CheckResult, claims: Sequence[str], wanted_steps: int) -> _Sample:
+    def omitted(kind: OmissionKind) -> list[Omission]:
+        return [omission for omission in result.omissions if omission.kind is kind]
+
+    errors = omitted(OmissionKind.PAST_ERROR)
+    for violation in result.violations:
+        # A failure without a trace is at the start, where an `assert` states an assumption.
+        if violation.kind != "bounds" and (trace := violation.trace) is not None:
+            labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
+            run = tuple(map(step_text, labels))
+            return _Sample(violated=violation.property, run=run, has_errors=bool(errors))
+    steps = result.reach.steps if result.reach else result.events or 0
+    unjudged = omitted(OmissionKind.UNJUDGED_PROPERTY)
+    judged = tuple(name for name in claims if all(name != other.subject for other in unjudged))
+    notes = [*sentences([*errors[:1], *omitted(OmissionKind.STOPPED)[:1]])]
+    notes += [violation.message for violation in result.violations]
+    if steps < wanted_steps and result.stopped_by:
+        notes.append(result.stopped_by)
+    return _Sample(steps=steps, judged=judged, left_out="; ".join(notes))
