@@ -119,7 +119,8 @@ def test_a_review_finds_a_distant_bug_and_lowers_its_sizes(quorate, change) -> N
     ids=["assumption", *when_deep("limit", "right")],
 )
 def test_a_review_stays_where_the_design_is_meant_to_work(quorate, text, target, changes) -> None:
-    Path("manifest.toml").write_text(MANIFEST)
+    if target == "manifest.toml":
+        Path(target).write_text(MANIFEST)
     ran = reviewed(quorate, text, target)
     assert ran.status == 0
     assert [runs["change"] for runs in ran.json["random_runs"] if runs["steps"]] == changes
