@@ -115,6 +115,7 @@ NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 PROJECTS = (
     "cli/scaffolding/template",
     "benchmarks/projects",
+    "benchmarks/first_attempts/specs",
     "tests/checkers/code/conformance/payouts",
     "benchmarks/scheduling/programs",
     "examples",
