@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
+from ..language.base.diagnostics import CompilerObstacle
 from ..language.declare.processes import ALL_ENDED
 from ..support.earlier_arguments import convert_texts, earlier_arguments
 from ..support.omissions import Omission, OmissionKind, SourceLine, sentences
@@ -332,7 +333,8 @@ class CheckResult:
         includes the skipped steps. `unskipped` explains why it was requested but not applied.
     14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
         CPython on a compiled spec, if it gave one. `at_capacity`: a limit of compiled code, such
-        as the length of a list, has ended the search.
+        as the length of a list, has ended the search. `compiler_obstacles` are all the places to
+        rewrite, if the spec is not compiled or an unsafe store has run.
     15. `cut_short`: a limit or an interrupt has ended a search of all states before its end.
         `resumable` is the folder of a checkpoint from which it can go on.
     16. `workers` is how many threads the explorer took. `disk_bytes` of its states went to disk,
@@ -396,6 +398,7 @@ class CheckResult:
     coroutines: CoroutineOpinion | None = None
     shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
     state_bits: int = field(default=0, compare=False)
+    compiler_obstacles: tuple[CompilerObstacle, ...] = field(default=(), kw_only=True)
 
     @property
     def interrupted(self) -> bool:

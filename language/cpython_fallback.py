@@ -91,7 +91,9 @@ def under_cpython(
         spec.__name__,
         {name: value for name, value in sizes(program.parameters).items() if name not in known},
         flaws,
-        outline_of(CPythonSemantics(machine, guard), refusal),
+        outline_of(
+            CPythonSemantics(machine, guard), refusal, refused.diagnostics if refused else ()
+        ),
         universe_of(machine),
         assumptions_among(program.methods),
         arguments=arguments,

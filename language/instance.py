@@ -325,7 +325,7 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         shape = replace(shape_of(spec, given, capacities), watched=request.watched)
     if expansion_of(shape.spec).tables and (shared := shared_locals(shape.spec, compiled=True)):
         raise SpecErrors(shared)
-    found = _properties(shape, request.properties)
+    found = properties_of(shape, request.properties)
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()
     if capacities.related and _ranges_over_strings(ir):
@@ -387,7 +387,8 @@ def check_flaws(spec: type[Spec], known: Mapping[str, str], flaws: tuple[str, ..
             raise UsageError(f"{spec.__name__} has no flaw {flaw!r} (flaws: {allowed})")
 
 
-def _properties(shape: SpecSchema, added: Mapping[str, Callable[..., Any]]) -> _Properties:
+def properties_of(shape: SpecSchema, added: Mapping[str, Callable[..., Any]]) -> _Properties:
+    """The properties of a spec and those that are added to it, each with its owner."""
     found: _Properties = {
         m.name: (m.function, m.owner) for m in shape.methods if m.mark.role == "property"
     }

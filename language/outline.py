@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from .base.diagnostics import Diagnostic
 from .evaluation.evaluator import IREvaluator
 from .ir.bounds import without_bounds
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
@@ -33,6 +34,7 @@ class SpecOutline(SpecIR):
 
     semantics: CPythonSemantics = field(kw_only=True, compare=False, repr=False)
     reason: str = field(kw_only=True, default="")
+    errors: tuple[Diagnostic, ...] = field(kw_only=True, default=(), compare=False, repr=False)
 
 
 @dataclass(frozen=True)
@@ -42,7 +44,9 @@ class UncompiledProperty(Property):
     cases: tuple[tuple[Value, ...], ...] = ()
 
 
-def outline_of(semantics: CPythonSemantics, reason: str = "") -> SpecOutline:
+def outline_of(
+    semantics: CPythonSemantics, reason: str = "", errors: tuple[Diagnostic, ...] = ()
+) -> SpecOutline:
     """The outline of a spec under CPython."""
     machine = semantics.machine
     program, rules = machine.program, machine.rules
@@ -64,6 +68,7 @@ def outline_of(semantics: CPythonSemantics, reason: str = "") -> SpecOutline:
         fairness=tuple(fairness),
         semantics=semantics,
         reason=reason,
+        errors=errors,
     )
 
 

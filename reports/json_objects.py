@@ -23,6 +23,7 @@ Json = dict[str, Any]
 _OF_CHECK = (
     "engine",
     "not_compiled",
+    "compiler_obstacles",
     "verdict",
     "covered",
     "distinct_states",

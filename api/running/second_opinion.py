@@ -25,6 +25,7 @@ from ...checkers.specs.second_opinion.budgets import SHORT_SEARCH, budget
 from ...checkers.specs.second_opinion.direct_calls import unproved
 from ...language.base.diagnostics import Code, SpecErrors
 from ...language.instance import Instance
+from ...language.obstacles import obstacles_of
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
 from ...support.omissions import Omission, OmissionKind
@@ -61,7 +62,9 @@ def decided(
         if engine == EXPLORE and (given := list(limits.given("cluster", *OF_STORES))):
             advice = f"Leave it out, or change what is {instance.refusal}"
             raise UsageError(f"{given[0]} needs a compiled spec. {advice}")
-        return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
+        obstacles = obstacles_of(instance)
+        result = answer(PYTHON, model, instance, settings, limits, quiet=quiet)
+        return instance, replace(result, compiler_obstacles=obstacles)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
     check = _CompiledCheck(
@@ -204,7 +207,8 @@ class _CompiledCheck:
             return self.instance, replace(result, second_opinion=agreement)
         if self.engine == PROVE:
             own = unproved(own)
-        return instance, replace(own, second_opinion=opinion)
+        stores = obstacles_of(self.instance) if opinion.store else ()
+        return instance, replace(own, second_opinion=opinion, compiler_obstacles=stores)
 
 
 def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:

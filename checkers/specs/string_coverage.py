@@ -35,11 +35,14 @@ def untried_in(instance: Instance) -> Iterator[Omission]:
 
 def untried_by(machine: SpecMachine) -> Iterator[Omission]:
     """The values, orders and identities that CPython has left out so far."""
+    late: set[str] = set()
     for name, rule in machine.rules.actions.items():
         arguments = machine.arguments(rule)
+        late |= {f"{name}({parameter})" for parameter in arguments.late}
         for parameters, why in (arguments.guessed, _GUESSED), (arguments.narrowed, _NARROWED):
             for parameter in sorted(parameters):
                 yield OmissionKind.UNTRIED_VALUE.of(f"{name}({parameter})", why)
+    yield from _guarded_late(late)
     if machine.objects.trials.sampled:
         sets = f"every order of a set with more than {PERMUTED} elements"
         yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
@@ -49,10 +52,16 @@ def untried_by(machine: SpecMachine) -> Iterator[Omission]:
         yield OmissionKind.VALUE_IDENTITY.of(f"{Path(file).name}:{line}")
 
 
+def _guarded_late(parameters: set[str]) -> Iterator[Omission]:
+    if parameters:
+        yield OmissionKind.LATE_GUARD.of(", ".join(sorted(parameters)))
+
+
 def untried_strings(instance: Instance) -> Iterator[Omission]:
-    """A doubt for each such parameter whose values no guard gives."""
+    """A doubt for each such parameter whose values no guard gives, and the late guards."""
     if (shape := instance.shape) is None:
         return
+    yield from _guarded_late(shape.guarded_late)
     hints = {one.name: annotations_of(one.function) for one in shape.methods}
     free = [
         f"{action.name}({parameter.name})"

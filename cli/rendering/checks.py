@@ -74,12 +74,25 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
             yield Text(opinion.summary, style="" if is_confirmed else "yellow")
         if opinion.difference and opinion.store:
             yield Text(opinion.store, style="yellow")
+    yield from _obstacles(result)
     if not sparse:
         if (real := result.coroutines) and real.states and not real.difference:
             yield Text(real.summary)
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
     yield from _warnings(report)
+
+
+def _obstacles(result: CheckResult) -> Iterator[Line]:
+    """The places to rewrite. The line above has named one, and for a store its copy too."""
+    obstacles = result.compiler_obstacles
+    if len(obstacles) > 1:
+        yield f"to get it compiled, rewrite these {len(obstacles)} places:"
+        for obstacle in obstacles:
+            yield Text(f"  {obstacle}")
+            yield Text(f"    instead: {obstacle.advice}")
+    elif obstacles and result.not_compiled:
+        yield Text(f"  instead: {obstacles[0].advice}")
 
 
 def _warnings(report: CheckReport) -> Iterator[Line]:

@@ -54,6 +54,19 @@ class Diagnostic:
     advice: str = ""
 
 
+@dataclass(frozen=True)
+class CompilerObstacle:
+    """A place that leaves a spec to CPython, the reason, and what to write instead."""
+
+    place: str
+    code: str
+    message: str
+    advice: str
+
+    def __str__(self) -> str:
+        return f"{self.place}: {self.message}" if self.place else self.message
+
+
 class SpecErrors(Exception):
     """A spec that cannot be checked. Carries all its errors, rendered for a terminal by `str`."""
 

@@ -7,7 +7,8 @@ over its syntax, a round, builds its IR; `PASSES` then finish that. The retries,
 2. Rounds repeat until the type of no local grows: `ROUNDS`.
 3. If one still grows, one round follows the values instead (`widening.py`), and 2 runs again.
 4. A step that was refused is translated once more from 1, with the extension `addresses`.
-5. `instance.py` translates the whole spec again when a handler asks for more capacity, or learns a
+5. A step whose parameter has a late guard is translated once more from 1: `early_guards.py`.
+6. `instance.py` translates the whole spec again when a handler asks for more capacity, or learns a
    fact about the spec (`OutOfCapacity`). `ir/capacity.py` has the limits.
 """
 
@@ -122,6 +123,7 @@ class PassManager:
         self, shape: SpecSchema, sources: SourceCache, sink: DiagnosticSink, followed: bool = False
     ) -> None:
         self.followed = followed
+        self.is_partial = False  # The last unit had errors. Only a survey gets its IR.
         self.shape = shape
         self.sources = sources
         self.sink = sink
@@ -132,8 +134,8 @@ class PassManager:
         self.helpers = tuple(name for name in plain if is_helper(getattr(shape.spec, name, None)))
         self.ruled_out: frozenset[ast.stmt] = frozenset()  # as in `CompileUnit`
 
-    def attempt(self, build: Build[R]) -> R | None:
-        """Translate a unit; None where there was an error."""
+    def attempt(self, build: Build[R], *, quietly: bool = False) -> R | None:
+        """Translate a unit; None where there was an error, which is noted unless `quietly`."""
         numbers = (name for name, one in self.shape.parameters.items() if isinstance(one, int))
         self.sources.variables = (*self.shape.variables, *numbers)
         self.sources.helpers, self.sources.spec = self.helpers, self.shape.spec
@@ -145,8 +147,10 @@ class PassManager:
             other, left = self._built(again, build)
             if _is_further(again, set(left.all()), set(sink.all())):
                 unit, result, sink = again, other, left
-        self.sink.extend(sink)
-        if sink.all():
+        self.is_partial = bool(sink.all())
+        if not quietly:
+            self.sink.extend(sink)
+        if sink.all() and (quietly or result is None or not self.shape.is_survey):
             return None
         body = DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place)
         self.ledger.note(body)
@@ -164,9 +168,10 @@ class PassManager:
                 result, sink = _settled(unit, build)
         body = DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place)
         work = UnitBeingCompiled(body, self.needs, result, result)
+        goes_on = self.shape.is_survey and result is not None
         with _refusing(unit, sink):
             for one in PASSES:
-                if one.despite_errors or not sink.all():
+                if one.despite_errors or goes_on or not sink.all():
                     one.run(work)
         return work.result, sink
 

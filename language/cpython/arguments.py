@@ -21,7 +21,7 @@ from .declared_types import (
     DeclaredType,
     DeclaredUnion,
 )
-from .guards import GuardError, guarded_values, mutating_names
+from .guards import GuardError, guarded_values, late_values, mutating_names
 from .objects import StateRestorer
 from .probes import ParameterProbe, ProbeRangeSplit, ProbeValueNeeded
 from .rules import ActionRule
@@ -87,6 +87,8 @@ class ArgumentEnumerator:
         """The parameters that have taken the strings which the spec names."""
         self.narrowed: set[str] = set()
         """The parameters that a step uses ahead of the guard which has given their values."""
+        self.late: set[str] = set()
+        """The parameters without bounds that have taken the values of a late guard."""
         self._partial: list[Any] = list(product(*map(self._first, rule.parameters.values())))
         self.vary = any(isinstance(one, _FreeParameter) for row in self._partial for one in row)
         """True if the bindings depend on the state."""
@@ -148,6 +150,7 @@ class ArgumentEnumerator:
         short = [at for at, one in left.items() if one.span and one.size <= FEW]
         branches = self._exhausted(short[0], left[short[0]], snapshot) if short else None
         branches = branches or self._probed(partial, left, snapshot)
+        branches = branches or self._late(partial, left, snapshot)
         branches = branches or self._read(partial, left, snapshot)
         at = min(left, key=lambda at: left[at].size)
         for place, options in branches or self._exhausted(at, left[at], snapshot):
@@ -170,6 +173,8 @@ class ArgumentEnumerator:
         try:
             known = self._objects.trials.has_copy(self._rule.function)
             end = self._attempt(self._rule, snapshot, made) if known else ArgProbeOutcome.OPEN
+            if end is ArgProbeOutcome.FAILS and (late := self._late(partial, left, snapshot)):
+                return late
             if end is not ArgProbeOutcome.OPEN:
                 found = {at: self._fitting(left[at], met[at]) for at in left}
                 more = end is ArgProbeOutcome.FAILS
@@ -186,13 +191,32 @@ class ArgumentEnumerator:
             pass
         return []
 
-    def _read(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
-        """The values that the text of a guard gives a parameter; none if there is no such guard."""
+    def _known(self, partial: Any, snapshot: Snapshot) -> tuple[dict[str, Any], SnapshotReader]:
+        """The spec and the parameters that have a value, by name, and the reader that made them."""
         live, thawing = self._objects.live(snapshot)
         known = {next(iter(signature_of(self._rule.function).parameters)): live}
-        known |= {
-            self._names[at]: thawing.one(one) for at, one in enumerate(partial) if at not in left
-        }
+        for name, value in zip(self._names, partial, strict=True):
+            if not isinstance(value, _FreeParameter):
+                known[name] = thawing.one(value)
+        return known, thawing
+
+    def _late(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
+        """The values that a late guard gives a parameter without bounds; none without one."""
+        for at, free in left.items():
+            if free.size < math.inf:
+                continue
+            name = self._names[at]
+            known, thawing = self._known(partial, snapshot)
+            is_int = isinstance(free.kind, DeclaredInt)
+            found = late_values(self._rule.function, name, known, is_int=is_int)
+            if found is not None:
+                self.late.add(name)
+                return [(at, self._fitting(free, [(thawing, found)]))]
+        return []
+
+    def _read(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
+        """The values that the text of a guard gives a parameter; none if there is no such guard."""
+        known, thawing = self._known(partial, snapshot)
         # Code ahead of the guard may fail for one int, so all are tried if that can be done.
         for at in (at for at, one in left.items() if not (one.span and one.size <= _INTS)):
             try:

@@ -10,12 +10,14 @@ import warnings
 from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
-from types import CodeType, FunctionType, MappingProxyType, MethodType
+from types import CodeType, FunctionType, GeneratorType, MappingProxyType, MethodType
 from typing import Any, NamedTuple
 
 from ...support.annotations import signature_of
 from ..base.diagnostics import read_source
+from ..base.failures import ActionDisabled
 from ..declare.declarations import require
+from ..declare.late_guards import late_guard
 from .probes import is_listing
 from .reachable_code import nested
 
@@ -73,6 +75,46 @@ def may_change(node: ast.AST, names: frozenset[str]) -> bool:
         or (isinstance(one, ast.Call) and getattr(one.func, "id", None) in names)
         for one in ast.walk(node)
     )
+
+
+def late_values(
+    step: Any, name: str, known: Mapping[str, Any], *, is_int: bool
+) -> list[Any] | None:
+    """The values that a late guard admits; None without one, or if they cannot be evaluated.
+
+    `known` are the spec, which comes first, and the values of other parameters.
+    """
+    spec: type = type(next(iter(known.values())))
+    code = _late_code(spec, step, name, is_int)
+    if code is None:
+        return None
+    scope = {**step.__globals__, "_entries": _entries}
+    for local in step.__code__.co_varnames:
+        scope.pop(local, None)
+    scope |= known
+    try:
+        exec(code, scope)
+        values = scope["_values"]
+        return list(values) if is_listing(values) or isinstance(values, GeneratorType) else None
+    except ActionDisabled:
+        return []
+    except Exception:  # noqa: BLE001 - the step itself shows whether it gets this far
+        return None
+
+
+@lru_cache(maxsize=1024)
+def _late_code(spec: type, step: Any, name: str, is_int: bool) -> CodeType | None:
+    """Code that runs the leading statements of a step, and then sets `_values`."""
+    guard = late_guard(spec, step, name, lambda called: body_of(called.__code__), is_int=is_int)
+    if guard is None:
+        return None
+    lines = [ast.unparse(statement) for statement in body_of(step.__code__)[: guard.leading]]
+    lines.append("_values = " + guard.collection(lambda _, text: f"_entries({text})"))
+    return compile("\n".join(lines), "<guard>", "exec")
+
+
+def _entries(collection: Any) -> Any:
+    return collection.values() if hasattr(collection, "values") else collection
 
 
 def guarded_values(

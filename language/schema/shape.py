@@ -96,6 +96,9 @@ class SpecSchema:
     unsafe: dict[UnsafeStore, None] = dataclasses.field(default_factory=dict, compare=False)
     # The names that the front end has looked up with `constant`.
     looked_up: set[str] = dataclasses.field(default_factory=set, compare=False)
+    # The parameters that take their values from a late guard, as `action(parameter)`.
+    guarded_late: set[str] = dataclasses.field(default_factory=set, compare=False)
+    is_survey: bool = False  # only errors are wanted, so translation goes on after them
     watched: TrapKind | None = None  # the trap that ends a step in which one of those has run
 
     @property
@@ -154,11 +157,15 @@ def flaws_of(spec: type[Any]) -> dict[str, str]:
 
 
 def shape_of(
-    spec: type[Any], given: Mapping[str, Any], capacities: CapacityTable = UNLIMITED
+    spec: type[Any],
+    given: Mapping[str, Any],
+    capacities: CapacityTable = UNLIMITED,
+    tolerated: list[DeclarationError] | None = None,
 ) -> SpecSchema:
     """Bind parameters (node sets by size) and type the variables.
 
-    Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.
+    Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations. If there is
+    a list for `tolerated` errors, such declarations are left out instead.
     """
     attributes = attributes_of(spec)
     declared = [a for a in attributes if is_parameter(a)]
@@ -189,7 +196,9 @@ def shape_of(
                 variables[attribute.name] = _computed(attribute, inner, starts, parameters)
             except DeclarationError as error:
                 errors.append(error)
-    if errors:
+    if tolerated is not None:
+        tolerated += errors
+    elif errors:
         raise DeclarationErrors(errors)
     derived = {a.name: _derived(a, parameters) for a in computed if a.name not in variables}
     every = {node for one in parameters.values() if isinstance(one, Nodes) for node in one}

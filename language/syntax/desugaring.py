@@ -88,7 +88,7 @@ def _nonlocals(tree: ast.Module) -> None:
                 rewrites.box_nonlocal(function, name)
 
 
-_PICKED = r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)"
+_PICKED = r"(: ?|else )self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)"
 _REWRITES: tuple[tuple[re.Pattern[str], Callable[[ast.Module], object]], ...] = (
     (re.compile(r"assert_never"), _assert_never),
     (

@@ -274,6 +274,8 @@ def needs_hint(node: ast.expr) -> bool:
     match node:
         case ast.Set() | ast.List() | ast.Call(func=ast.Name(id="each")):
             return True
+        case ast.BinOp(ast.List([item]), ast.Mult()):
+            return is_none(item)
         case ast.Tuple(elts=items):
             return not items or any(is_none(item) or needs_hint(item) for item in items)
         case ast.Call(func=ast.Name(id="empty" | "set" | "Set"), args=arguments):

@@ -42,6 +42,11 @@ class OmissionKind(BaseKind):
     OTHER_PARAMETERS = _LIMIT, "other parameters than {}", "choose others with --set"
     FLAW = _LIMIT, "the flaws: {}", "switch one on with --flaw"
     NOT_COMPILED = _LIMIT, "compiled code, as the spec is {}", "rewrite what is not compiled"
+    LATE_GUARD = (
+        _LIMIT,
+        "code ahead of the guard in {}, for values that the guard does not admit at first",
+        "begin the step with that guard",
+    )
     UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"
     UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"

@@ -38,6 +38,7 @@ from ..core.symbols import untyped_field
 from ..core.typing_rules import (
     describe,
     fits,
+    is_blank,
     is_counter,
     is_positional,
     join,
@@ -222,6 +223,9 @@ def contains(
     """`value in collection`; an int outside the element range is simply not in it."""
     class_uses.searched(body, value, collection, node)
     class_uses.hashed(body, value, left, collection, lookup=True)
+    is_empty = isinstance(collection, Apply) and not collection.args and is_blank(collection.type)
+    if is_empty and not isinstance(value.type, IntType):
+        return eager_operands.after(body, [value], construct.truth(False, body.span(node)))
     value = texts.comparable(body, value, Local(element, ""))
     if is_positional(element) and isinstance(value.type, SeqType):
         return _found(body, collection, value, left, node)

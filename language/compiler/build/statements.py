@@ -37,7 +37,7 @@ from ..functions import assertions, returns
 from ..functions.inlining import inline_procedure
 from ..values import constants, eager_operands, streams, targets
 from ..values.comprehensions import element_type, set_comprehension
-from ..variables import empty_collections, retyping
+from ..variables import alternatives, empty_collections, retyping
 
 
 def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[Stmt], bool]:
@@ -65,9 +65,12 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
                     return [*out, *statements], ended
                 done = statement(body, node)
             except SkipStatement:
+                alternatives.split(body, written)
                 empty_collections.explore(body, written)
                 body.errors += 1
                 body.failed.update(assigned_in([written]), tested_in(written))
+                if body.shape.is_survey:
+                    _survey(body, written, result)
                 if isinstance(written, ast.Return):
                     return out, True
                 continue
@@ -79,6 +82,19 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
         while len(released) > count:
             body.names.update([released.pop()])
     return out, False
+
+
+def _survey(body: Builder, failed: ast.AST, result: Result) -> None:
+    """Look for further errors in the blocks of a statement that was given up."""
+    for child in ast.iter_child_nodes(failed) if not isinstance(failed, ast.FunctionDef) else ():
+        if isinstance(child, ast.match_case | ast.ExceptHandler):
+            _survey(body, child, result)
+        elif isinstance(child, ast.stmt):
+            if any(isinstance(part, ast.Break | ast.Continue) for part in ast.walk(child)):
+                body.failed.update(tested_in(child))
+                _survey(body, child, result)  # A jump has no meaning without its loop.
+            else:
+                block(body, [child], result)
 
 
 def _branch(
@@ -215,7 +231,7 @@ def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | N
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)
-    displayed = name in body.unit[AliasTable].facts and isinstance(options, ast.List)
+    displayed = name in body.unit[AliasTable].facts and _is_display(body, options)
     if displayed and not aliases.elements_of(body.unit, source):
         body.unit[AliasTable].facts[name] -= {UNKNOWN}  # Each option is new.
     local = Local(element, name)
@@ -229,6 +245,13 @@ def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | N
         narrowing.forget(body, target.id)
         return [choice]
     return [choice, body.assign_local(target, local, annotated)]
+
+
+def _is_display(body: Builder, options: ast.expr) -> bool:
+    """True for `[a, b]`, and for a comprehension that makes a set for each option."""
+    if isinstance(options, ast.ListComp):
+        return isinstance(options.elt, ast.Set | ast.SetComp) or body.is_call_of(options.elt, set)
+    return isinstance(options, ast.List)
 
 
 def _is_parameter(body: Builder, name: str) -> bool:

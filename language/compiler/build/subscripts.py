@@ -7,7 +7,6 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import DictType, EnumType, IntType, MapType, OptionType, RecordType, SeqType, Type
-from ...syntax.scopes import is_none
 from ..analysis import aliases, ordering
 from ..analysis.ordering import OrderTracker
 from ..checks import class_uses
@@ -72,7 +71,14 @@ def item_or_slice(body: Builder, node: ast.Subscript, _: Type | None) -> Expr:
 def _is_computed(body: Builder, index: ast.expr) -> bool:
     """True for a slice whose ends are known only at run time."""
     ends = (index.lower, index.upper) if isinstance(index, ast.Slice) else ()
-    return any(end and not isinstance(body.end_expression(end), Const) for end in ends)
+    return any(end and not isinstance(body.expression_hinted(end, None), Const) for end in ends)
+
+
+def _may_be_none(body: Builder, end: ast.expr) -> bool:
+    names = dict(body.unit.names)
+    kind = body.expression_hinted(end, None).type
+    body.unit.names = names
+    return isinstance(kind, OptionType)
 
 
 def _slice(body: Builder, base: Expr, bounds: ast.Slice, node: ast.Subscript) -> Expr:
@@ -80,7 +86,7 @@ def _slice(body: Builder, base: Expr, bounds: ast.Slice, node: ast.Subscript) ->
         advice = f"write `list({ast.unparse(node.value)})[{ast.unparse(bounds)}]`"
         body.fail(Code.TYPE, "a deque has no slices", node, advice)
     ends = [end for end in (bounds.lower, bounds.upper) if end is not None]
-    if bounds.step is not None or not ends or any(map(is_none, ends)):
+    if bounds.step is not None or not ends or any(_may_be_none(body, end) for end in ends):
         return hooks.sliced(body, base, bounds, node)
     result = base
     # The end first: s[a:b] is s[:b][a:] as long as both count from the front.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import copy
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from dataclasses import replace
 
 from ...base.diagnostics import Code
@@ -24,6 +24,7 @@ from ...syntax.wrappers import is_wrapper
 from ..core import symbols
 from ..core.builder import Builder
 from ..core.construct import ends
+from ..core.context import SkipStatement
 from ..core.typing_rules import join
 
 MOST_TRIED = 2**20
@@ -180,9 +181,17 @@ def _require_all_shapes(body: Builder, annotation: ast.expr) -> None:
         body.fail(Code.TYPE, message, annotation, advice)
 
 
-def require_few_values(body: Builder, action: Action) -> None:
+def tested(body: Builder) -> set[str]:
+    """The names in the guards with which a step begins."""
+    body.guards = True
+    parts = (part for test in _guards(body) for part in ast.walk(test))
+    return {part.id for part in parts if isinstance(part, ast.Name)}
+
+
+def require_few_values(body: Builder, action: Action, excused: Container[str] = ()) -> None:
     """Note an error unless types and guards leave few enough values of the parameters."""
     count = to_try(action)
+    is_endless = False
     for depth, parameter in enumerate(action.parameters):
         if not is_open(parameter.type):
             continue
@@ -190,9 +199,14 @@ def require_few_values(body: Builder, action: Action) -> None:
             case None:
                 argument = body.node.args.args[depth + 1]
                 message = f"{argument.arg!r} has no bounds, and no guard gives its values"
-                body.fail(Code.SIZE, message, argument, _advice(body, parameter))
+                is_endless = True
+                if argument.arg not in excused:
+                    advice = _advice(body, parameter)
+                    body.sink.error(Code.SIZE, message, body.span(argument), advice)
             case Apply(op=Op.RANGE, args=(first, last)):
                 count *= max(1, ends(last)[0] - ends(first)[1])
+    if is_endless:
+        raise SkipStatement
     if count > MOST_TRIED:
         advice = "use narrower types, or begin with `require(x in self....)` or `x == ...`"
         body.fail(Code.SIZE, f"{count:,} values of the parameters", body.node, advice)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 from collections.abc import Callable, Sequence
 from itertools import takewhile
 from typing import Any
 
 from ...base.diagnostics import Code, DiagnosticSink
 from ...declare.computed import shares_object
+from ...declare.late_guards import LateGuard
 from ...declare.members import DeclaredMethod
 from ...evaluation.traps import is_about_order
 from ...ir.analysis.definedness import completes
@@ -29,8 +31,8 @@ from ..driver import PassManager
 from ..functions import returns
 from ..functions.inlining import open_body, value_of
 from ..variables.local_variables import rebindable
-from . import start_method
-from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values
+from . import early_guards, start_method
+from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values, tested
 
 
 class UnitTranslator(PassManager):
@@ -80,6 +82,7 @@ class UnitTranslator(PassManager):
     def action(self, method: DeclaredMethod) -> Action | None:
         """An action; None where an error was noted."""
         answer = returns.ActionReturn()
+        late: list[LateGuard] = []
 
         def build(unit: CompileUnit, sink: DiagnosticSink) -> Action:
             nonlocal answer
@@ -87,13 +90,21 @@ class UnitTranslator(PassManager):
             body = self.body(unit, sink, method.function, method.owner)
             body.effects = body.guards = True
             parameters = self.parameters(body, unit, gaps=True)
-            statements = [*literal_guards(body), *_step(body)]
+            statements = [*literal_guards(body), *_step(body, late)]
             span = body.span(body.node)
             assert isinstance(method.mark.kind, Kind)
             made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
             return drawing_keys(made)
 
         made = self.attempt(build)
+        if made is not None and self.is_partial:
+            self._survey_parameters(method, made)
+            return made
+        if made is not None and not never_enabled(made):
+            late += early_guards.needed(self.shape, self.sources, method, made)
+            if late and (guarded := self.attempt(build, quietly=True)):
+                made = guarded
+                self.shape.guarded_late.update(f"{made.name}({g.parameter})" for g in late)
         if made is None or never_enabled(made) or (self.followed and not answer.node):
             return made
         try:  # on the finished IR, in which the engines look for the guards
@@ -108,13 +119,27 @@ class UnitTranslator(PassManager):
             return None
         return made
 
+    def _survey_parameters(self, method: DeclaredMethod, partial: Action) -> None:
+        """Look for the guards of an action that lacks the statements which were refused."""
+        body = self.body(CompileUnit(self.ruled_out), self.sink, method.function, method.owner)
+        late = early_guards.needed(self.shape, self.sources, method, partial)
+        with contextlib.suppress(SkipStatement):
+            require_few_values(body, partial, {guard.parameter for guard in late} | tested(body))
+
     def parameters(
         self, body: Builder, unit: CompileUnit, *, gaps: bool = False
     ) -> tuple[Parameter, ...]:
         """Bind the typed parameters that follow the spec."""
         found = []
         for argument in body.node.args.args[1:]:
-            kind = parameter_type(body, argument, gaps=gaps)
+            try:
+                kind = parameter_type(body, argument, gaps=gaps)
+            except SkipStatement:
+                if not self.shape.is_survey:
+                    raise
+                body.failed.add(argument.arg)
+                found.append(Parameter(unit.fresh(argument.arg), BoolType()))
+                continue
             name = unit.fresh(argument.arg)
             body.names[argument.arg] = Local(kind, name)
             found.append(Parameter(name, kind))
@@ -182,11 +207,11 @@ class UnitTranslator(PassManager):
         return self.attempt(build)
 
 
-def _step(body: Builder) -> list[Stmt]:
+def _step(body: Builder, late: Sequence[LateGuard] = ()) -> list[Stmt]:
     """The statements of a step. A parameter that is stored to moves into a local."""
     body.unit.is_step = True
     hooks.request_addresses(body)
-    nodes = without_docstring(body.node)
+    nodes = early_guards.inserted(body, without_docstring(body.node), late)
     stored = [one.arg for one in body.node.args.args[1:] if one.arg in assigned_names(body.node)]
     # The guards stay in front, where engines look for the values of the parameters.
     leading = takewhile(lambda n: isinstance(n, ast.Expr) and not assigned_in([n]), nodes)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.signatures import element_type
-from ...ir.types import IntType, SeqType
+from ...ir.types import IntType, OptionType, SeqType
 from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..core import construct
@@ -21,10 +21,23 @@ from ..dispatch.tables import OPERATORS
 from ..values import slices, streams, tuples
 
 
-def _end(block: blocks.PureBlock, node: ast.expr | None) -> Expr | None:
+def _given(block: blocks.PureBlock, node: ast.expr | None) -> Expr | None:
+    """An end or the step of a slice: an int or an optional one. None if it is always None."""
     if node is None or scopes.is_none(node):
         return None
-    return block.let(block.body.end_expression(node))
+    value = block.body.expression_hinted(node, None)
+    if tuples.is_none(value) or block.body.unit.is_blank(value):
+        return None
+    is_optional = isinstance(value.type, OptionType)
+    return block.let(value if is_optional else block.body.require_int(value, node))
+
+
+def _or_else(block: blocks.PureBlock, end: Expr | None, default: Expr) -> Expr | None:
+    return end and slices.or_else(block, end, default)
+
+
+def _end(block: blocks.PureBlock, node: ast.expr | None, default: Expr) -> Expr | None:
+    return _or_else(block, _given(block, node), default)
 
 
 @hooks.sliced.register
@@ -43,13 +56,15 @@ def _like(made: Expr, items: Expr) -> Expr:
 
 
 def _sliced(block: blocks.PureBlock, items: Expr, cut: ast.Slice) -> Expr:
-    first, last, step = (_end(block, end) for end in (cut.lower, cut.upper, cut.step))
-    step = step or integer(1)
+    first, last, step = (_given(block, end) for end in (cut.lower, cut.upper, cut.step))
+    step = _or_else(block, step, integer(1)) or integer(1)
     calculated = construct.calculated
     if not isinstance(step, Const) or not step.value:
         block.require(construct.negation(calculated(Op.EQ, step, 0)), "a step of zero")
 
     def forwards(items: Expr, first: Expr | None, last: Expr | None, step: Expr) -> Expr:
+        first = _or_else(block, first, integer(0))
+        last = _or_else(block, last, size(items))
         part = items if last is None else block.take(items, last)
         part = part if first is None else block.drop(part, size(block.take(items, first)))
         if construct.bounds(step).high <= 1:
@@ -62,7 +77,9 @@ def _sliced(block: blocks.PureBlock, items: Expr, cut: ast.Slice) -> Expr:
     if construct.bounds(step).low >= 0:
         return forwards(items, first, last, step)
     # Index i of a sequence is index -1 - i of its reverse.
-    start, stop = (end and calculated(Op.SUB, -1, end) for end in (first, last))
+    beyond = calculated(Op.SUB, -1, size(items))
+    ends = _or_else(block, first, integer(-1)), _or_else(block, last, beyond)
+    start, stop = (end and calculated(Op.SUB, -1, end) for end in ends)
     down = forwards(slices.backwards(block, items), start, stop, calculated(Op.NEG, step))
     if construct.bounds(step).high <= 0:
         return down
@@ -80,9 +97,10 @@ def spliced(
         return slices.with_item(block, items, body.int_expression(cut), None), frozenset()
     new = [] if value is None else [block.let(streams.sequence(body, value, items.type))]
     gains = aliases.elements_of(body.unit, new[0]) if new else frozenset()
-    if cut.step is not None and _end(block, cut.step) not in (None, integer(1)):
+    if cut.step is not None and _given(block, cut.step) not in (None, integer(1)):
         return _strided(block, items, cut, new[0] if new else None), gains
-    first, last = _end(block, cut.lower), _end(block, cut.upper)
+    first = _end(block, cut.lower, integer(0))
+    last = _end(block, cut.upper, size(items))
     parts = [block.let(block.take(items, first or integer(0))), *new]
     if last is not None:
         end = construct.calculated(Op.MAX, size(parts[0]), size(block.take(items, last)))
@@ -92,7 +110,7 @@ def spliced(
 
 
 def _strided(block: blocks.PureBlock, items: Expr, cut: ast.Slice, new: Expr | None) -> Expr:
-    if new is not None and cut.step and not isinstance(_end(block, cut.step), Const):
+    if new is not None and cut.step and not isinstance(_given(block, cut.step), Const):
         message = "the step of an assigned slice must be a constant"
         block.body.fail(Code.SUBSET, message, cut.step, "write a loop over `range(a, b, step)`")
     binder, at = block.below(size(items))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import ast
 
-from ...ir.nodes import Comprehension, Expr, Fold, Op
-from ...ir.types import IntType
+from ...ir.nodes import Apply, Comprehension, Expr, Fold, Op
+from ...ir.types import BOOL, IntType, OptionType
 from ..analysis import aliases
 from ..core import construct
 from ..core.builder import Builder
@@ -19,6 +19,16 @@ def from_front(block: blocks.PureBlock, items: Expr, index: Expr) -> Expr:
     index = block.let(index)
     block.local(block.at(items, index))
     return index if construct.bounds(index).low >= 0 else block.let(size(block.take(items, index)))
+
+
+def or_else(block: blocks.PureBlock, end: Expr, default: Expr) -> Expr:
+    """An end of a slice as an int, with a `default` that means the same as None."""
+    kind = end.type
+    if not isinstance(kind, OptionType):
+        return block.body.require_int(end, block.node)
+    end = block.let(end)
+    number = block.body.require_int(Apply(kind.inner, Op.NARROW, (end,)), block.node)
+    return block.let(block.either(Apply(BOOL, Op.IS_NONE, (end,)), default, number))
 
 
 def with_item(block: blocks.PureBlock, items: Expr, index: Expr, item: Expr | None) -> Expr:

@@ -17,6 +17,7 @@ from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
 from ...ir.walk import find, state_read
 from ...syntax.facts import SyntaxFact
+from ...syntax.idioms import needs_hint
 from ..analysis import aliases, class_flow, ordering
 from ..analysis.class_flow import CollectionOrigins
 from ..analysis.effects import SpecAttribute, effects_of, position_of
@@ -85,7 +86,8 @@ def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
     """The elements of any iterable as a sequence, whose order may be an accident."""
     known = isinstance(expected, SeqType) and not is_blank(expected)
     hint = element_type(expected) if expected and known else None
-    if isinstance(node, ast.List) and known:
+    is_padding = isinstance(node, ast.BinOp) and needs_hint(node)
+    if known and (is_padding or isinstance(node, ast.List)):
         return body.translate(node, expected)
     refuse_listing(body, node)
     block = blocks.PureBlock(body, node)
@@ -226,6 +228,9 @@ def items_of(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> 
     # `merged` refuses whatever may fail later.
     called = body.meaning(node.func) if isinstance(node, ast.Call) else None
     safe = called in (LoadTimeConstant(reversed), LoadTimeConstant(heapq.merge))
+    if isinstance(node, ast.Call) and body.is_call_of(node, zip) and not node.keywords:
+        # Nothing fails between the pairs of collections.
+        safe = not any(isinstance(arg, ast.Starred) or is_lazy(body, arg) for arg in node.args)
     if not safe and is_lazy(body, node) and may_fail(stream(body, node)):
         message = "an element of this iterator may fail, and it may not be read to its end"
         body.fail(Code.SUBSET, message, node, f"write `list({ast.unparse(node)})`")

@@ -11,6 +11,7 @@ from ...evaluation.traps import ARGUMENTS
 from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, SourceSpan
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple
 from ...ir.unions import is_mixed, is_tagged
+from ...syntax.scopes import assigned_names
 from ...syntax.templates import located
 from ..analysis import ordering
 from ..core import construct, symbols
@@ -125,6 +126,8 @@ def unstarred(body: Builder, call: ast.Call, count: int | None = None) -> ast.Ca
             for at in range(len(construct.fields_of(whole))):
                 item = ast.Subscript(one.value, ast.Constant(at), ast.Load())
                 args.append(located(item, one))
+        elif isinstance(one, ast.Starred) and _is_empty(body, one.value, whole):
+            continue
         elif (
             isinstance(one, ast.Starred)
             and one is call.args[-1]
@@ -137,6 +140,13 @@ def unstarred(body: Builder, call: ast.Call, count: int | None = None) -> ast.Ca
         else:
             args.append(one)
     return ast.copy_location(ast.Call(call.func, args, call.keywords), call)
+
+
+def _is_empty(body: Builder, node: ast.expr, value: Expr) -> bool:
+    """True for `()`, and for a name that stands for it, as `*rest` does without arguments."""
+    if not isinstance(value.type, SeqType) or value.type.capacity or construct.may_trap(value):
+        return False
+    return not isinstance(node, ast.Name) or assigned_names(body.node).get(node.id, 0) <= 1
 
 
 def _starred(body: Builder, node: ast.Starred) -> Expr:
@@ -178,7 +188,7 @@ def subscript(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
 
 
 def _known(body: Builder, node: ast.expr | None) -> int | None:
-    if node is None:
+    if node is None or is_none(body.expression_hinted(node, None)):
         return None
     end = body.end_expression(node)
     if not (isinstance(end, Const) and isinstance(end.value, int)):

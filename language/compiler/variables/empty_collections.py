@@ -12,6 +12,8 @@ from typing import cast
 from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.nodes import Apply, Comprehension, Expr, Fold, Local, Op
+from ...syntax.idioms import is_only_iterated
+from ...syntax.scopes import assigned_names
 from ..analysis import aliases, class_flow
 from ..core import construct
 from ..core.builder import Builder
@@ -101,12 +103,29 @@ def _converted(block: blocks.PureBlock, value: Expr, target: types.Type) -> Expr
 
 
 def never_runs(body: Builder, node: ast.stmt) -> bool:
-    """True for a loop over an empty default, whose elements have no type to translate it with."""
+    """True for a loop over a collection that is always empty, so its elements have no type."""
     match node:
+        case ast.For(iter=ast.List([]) | ast.Tuple([]), orelse=[]):
+            return True
         case ast.For(iter=ast.Name(name), orelse=[]):
             found = body.names.get(name)
+            if isinstance(found, Local) and is_blank(found.type):
+                is_rest = name == getattr(body.node.args.vararg, "arg", None)
+                stores = assigned_names(body.node).get(name, 0)
+                if is_rest:
+                    return not stores
+                return stores == 1 and _is_only_empty(body.node, name)
             value = found.value if isinstance(found, LoadTimeConstant) else None
             return type(value) in (tuple, frozenset) and not value
+    return False
+
+
+def _is_only_empty(function: ast.FunctionDef, name: str) -> bool:
+    """True if a local is given `[]` or `()`, and is only looped over."""
+    for node in ast.walk(function):
+        match node:
+            case ast.Assign([ast.Name(target)], ast.List([]) | ast.Tuple([])) if target == name:
+                return is_only_iterated(function, name)
     return False
 
 

@@ -282,7 +282,10 @@ def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
         ("require(self.no is not None and self.m)\nself.out = self.no.a", "no variable"),
         ("def f():\n if self.n: return 1\n return self.n / 2\nself.out = f()", "self.n // 2"),
         (
-            "y = 1\nfor x in self.q:\n y = None\n if x: break\n y = 1\nz = self.q[:y]",
+            (
+                "y = 1\nfor x in self.q:\n y = None\n if x: break\n y = 1\n"
+                "from itertools import permutations\nz = list(permutations(self.q, y))"
+            ),
             "None",
         ),
         ("x = 1\ndef f(): return x\nself.out = sum(f() for x in self.q)", "another name"),
@@ -308,7 +311,10 @@ def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
         ("self.out = self.q and self.n", "write `bool"),
         ("require(x > 0 for x in self.q)", "always true"),
         (
-            "require(self.zero)\nfor x in self.e:\n z = self.q[:self.zero]\n y = self.reset()",
+            (
+                "from itertools import permutations\nrequire(self.zero)\nfor x in self.e:\n"
+                " z = list(permutations(self.q, self.zero))\n y = self.reset()"
+            ),
             "None",
         ),
     ],

@@ -149,7 +149,7 @@ REFUSED = [
     (TAGGED, "V.append(('b', list(V[0][1])))", "no such collection"),
     (TAGGED, "a, b = V[0][1]", "no such collection"),
     (TAGGED, "V.append(('b', (Pair(1, 2), 1)))", "give each field a type"),
-    (ORDERS, f"{RUN}\ncls = Up if i else Down", r"(?s)\A(?!.*Q202).*call the class"),
+    (ORDERS, f"{RUN}\ncls = Up if i else Down; cls = 0", r"(?s)\A(?!.*Q202).*call the class"),
     ("dict[int, int] = defaultdict(int)", "V = defaultdict(lambda: 5)", "Q401"),
     (
         "dict[int, dict[int, int]] = {0: defaultdict(int), 1: defaultdict(lambda: 5)}",

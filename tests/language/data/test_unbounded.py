@@ -126,7 +126,7 @@ pairs: set[tuple[int, int]] = {(1, 2), (1, 3), (4, 4)}"""
         ("i: int", "require(Message(i, [2]) in self.net)", 1),
         ("p: tuple[int, bool]", "require(p in self.few)", 1),
         ("i: int", "require(i < 3)", None),
-        ("i: int", "require(self.log[i] > 0 and 0 <= i < 2)", None),
+        ("i: int", "require(self.log[i] > 0 and 0 <= i < 2)", 1),
         ("bits: list[bool]", "pass", None),
     ],
 )

@@ -20,7 +20,7 @@ from ...core.context import LazyIterable, LoadTimeConstant
 from ...core.typing_rules import is_positional, most_elements
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import ITERATORS
-from ...values import arguments, streams
+from ...values import arguments, slices, streams
 from . import arrangements, endless
 
 MOST_FACTORS = 8
@@ -140,6 +140,9 @@ def _takewhile(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     return LazyIterable((*binders, construct.where(binder, kept)), block.at(items, at))
 
 
+_BEYOND_ANY_LIST = 2**30
+
+
 @ITERATORS.entry(itertools.islice)
 def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
@@ -147,10 +150,17 @@ def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     given, calculated = arguments.given(body, node, "iterable", *names), construct.calculated
     source = given.pop("iterable")
     ends: dict[str, Expr] = {}
+    defaults = {"start": 0, "step": 1}
+    if not symbols.endless_function(body, source):
+        defaults["stop"] = _BEYOND_ANY_LIST
     for name, one in given.items():
         if not scopes.is_none(one):
             inner = blocks.PureBlock(body, one)
-            end, least = body.end_expression(one), int(name == "step")
+            least = int(name == "step")
+            if name in defaults:
+                end = slices.or_else(inner, body.expression(one), construct.integer(defaults[name]))
+            else:
+                end = body.end_expression(one)
             if construct.bounds(end).low < least:
                 inner.require(calculated(Op.LE, least, end), NO_NUMBER)
             ends[name] = streams.once(block, inner.done(end), binders)

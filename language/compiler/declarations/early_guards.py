@@ -1,0 +1,93 @@
+"""Repeats a late guard early in its step, where engines look for a parameter's values."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+from types import FunctionType
+
+from ...base.diagnostics import Code
+from ...declare.late_guards import LateGuard, late_guard
+from ...declare.members import DeclaredMethod
+from ...ir import types
+from ...ir.analysis.definedness import KnownFacts, defined
+from ...ir.analysis.guarded_parameters import drawn_from
+from ...ir.capacity import is_open
+from ...ir.nodes import Action, Require, Stmt
+from ...schema.shape import SpecSchema
+from ...syntax.facts import SyntaxFact
+from ...syntax.scopes import without_docstring
+from ...syntax.source import SourceCache, SourceError
+from ...syntax.templates import N
+from ..core.builder import Builder
+from ..dispatch.tables import STATEMENTS
+
+_GUARD = SyntaxFact[LateGuard]()
+
+
+class _EarlyGuard(ast.Expr):
+    """The place at which a late guard is repeated."""
+
+
+def _guard_of(
+    shape: SpecSchema, sources: SourceCache, method: DeclaredMethod, depth: int, kind: types.Type
+) -> LateGuard | None:
+    """The late guard of the parameter at a position."""
+
+    def read(function: FunctionType) -> list[ast.stmt]:
+        try:
+            return list(without_docstring(sources.function(function)[0]))
+        except SourceError:
+            return []
+
+    name = sources.function(method.function)[0].args.args[depth + 1].arg
+    return late_guard(shape.spec, method.function, name, read, is_int=kind == types.INT)
+
+
+def needed(
+    shape: SpecSchema, sources: SourceCache, method: DeclaredMethod, action: Action
+) -> Iterator[LateGuard]:
+    """The late guards of the parameters for which the engines would find no values."""
+    for depth, parameter in enumerate(action.parameters):
+        lacks_values = is_open(parameter.type) and drawn_from(action, depth) is None
+        if lacks_values and (guard := _guard_of(shape, sources, method, depth, parameter.type)):
+            yield guard
+
+
+def inserted(body: Builder, nodes: Sequence[ast.stmt], late: Sequence[LateGuard]) -> list[ast.stmt]:
+    """The statements of a step with its early guards."""
+    made = list(nodes)
+    # A revision of the function puts its own statements in front.
+    added = len(nodes) - len(without_docstring(body.sources.function(body.function)[0]))
+    for guard in reversed(late):
+        argument = next(node for node in body.node.args.args if node.arg == guard.parameter)
+        statement = _placed(_EarlyGuard(ast.Constant(None)), argument)
+        _GUARD.set(statement, guard)
+        made.insert(added + guard.leading, statement)
+    return made
+
+
+@STATEMENTS.entry(_EarlyGuard)
+def _early_guard(body: Builder, node: _EarlyGuard) -> list[Stmt]:
+    def parsed(text: str) -> ast.expr:
+        return _placed(ast.parse(text, mode="eval").body, node)
+
+    def entries(written: ast.expr, text: str) -> str:
+        is_list = isinstance(body.peek(parsed(ast.unparse(written))).type, types.SeqType)
+        return text if is_list else f"{text}.values()"
+
+    guard = _GUARD.get(node)
+    assert guard is not None
+    test = ast.unparse(guard.test)
+    if guard.selects_entry:
+        test = f"{guard.parameter} in {{{guard.collection(entries)[1:-1]}}}"
+    condition = body.condition(parsed(test))
+    if not defined(condition, KnownFacts()):
+        body.fail(Code.SIZE, "this guard may fail without the statements before it", node)
+    return [Require(condition, body.span(node))]
+
+
+def _placed(made: N, at: ast.AST) -> N:
+    for part in ast.walk(made):
+        ast.copy_location(part, at)
+    return made

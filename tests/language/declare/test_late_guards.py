@@ -1,0 +1,210 @@
+"""A guard names the values of a parameter wherever it stands.
+
+The twin of each spec has the same text with bounded ints, so CPython tries every value in it.
+"""
+
+import itertools
+import random
+from textwrap import indent
+
+import pytest
+
+from quorate.checkers.specs.explorer import explore
+from quorate.language import SpecErrors
+from quorate.language.ir.verifier import verify
+from quorate.language.retries import with_capacity
+from quorate.language.values.labels import Trap
+from quorate.support.omissions import OmissionKind
+from quorate.tests.checkers.specs.cpython.specs import checked, outcome
+from quorate.tests.depth import by_depth
+from quorate.tests.generated.sources import instance_of
+
+SOURCE = """
+from dataclasses import dataclass
+from typing import Annotated
+from quorate.language import *
+from quorate.models.environment import UnorderedNetwork
+Int = {number}
+@dataclass(frozen=True)
+class Ping:
+    src: Int
+    dst: Int
+@dataclass(frozen=True)
+class Pong:
+    dst: Int
+def take(spec, message):
+    spec.receive(message)
+class Generated(UnorderedNetwork[Ping | Pong]):
+    nodes: Nodes
+    side = part(UnorderedNetwork[Ping])
+    heard: list[int] = [0, 0]
+    turn: int = 0
+    inbox: list[list[Ping]] = [[Ping(1, 0), Ping(0, 0)], [Ping(0, 1)]]
+    boxes: dict[int, set[Ping]] = {{0: {{Ping(1, 0)}}, 1: {{Ping(1, 1)}}}}
+    @start
+    def begin(self):
+        self.send(Ping(0, 1))
+        self.send(Ping(1, 0))
+        self.side.send(Ping(1, 1))
+    def receive(self, message):
+        super().receive(message)
+    def accept(self, message):
+        count = self.heard[message.dst]
+        self.receive(message=message)
+        return count
+    def perhaps(self, message):
+        if self.heard[message.dst]:
+            return
+        self.receive(message)
+    @property
+    def wire(self):
+        return self.network
+    @deliver
+    def hear(self, {parameters}):
+{body}
+"""
+READ = "count = self.heard[m.dst]\n"
+NOTE = "\nself.heard[m.dst] = 1"
+
+
+def source(body, parameters="m: Ping", number="int"):
+    return SOURCE.format(body=indent(body, " " * 8), parameters=parameters, number=number)
+
+
+def compiled_states(text):
+    instance = instance_of(text, 1)
+    assert not verify(instance.ir)
+
+    def search():
+        evaluator = instance.evaluator()
+        seen = list(evaluator.initial_states())
+        for state in seen:
+            seen += {step.target for step in evaluator.successors(state)}.difference(seen)
+        return len(seen)
+
+    return with_capacity(instance, search)
+
+
+def twin(body, parameters="m: Ping"):
+    return outcome(checked(source(body, parameters, "Annotated[int, between(0, 1)]"), 1))
+
+
+@pytest.mark.parametrize(
+    ("body", "parameters"),
+    [
+        (READ + "require(count < 1)\nself.receive(m)", ""),
+        ("if m.src:\n self.send(Pong(m.src))\nelse:\n self.turn = 1\nself.receive(m)", ""),
+        ("if self.turn == 0:\n self.send(Pong(0))\nself.receive(m)", ""),
+        ("if m.src:\n self.receive(m)\n return\nself.turn = 1\nself.receive(m)", ""),
+        ("if self.heard[m.src]:\n return\nself.receive(m)", ""),
+        ("match m:\n case Ping(0, to):\n  self.turn = to\nself.receive(m)", ""),
+        ("for i in range(2):\n self.heard[i] = m.src\nself.receive(m)", ""),
+        ("within(len(self.network) > 1, 'fewer')\nself.receive(m)", ""),
+        ("self.turn = choose([m.src, 0])\nself.receive(m)", ""),
+        ("require(m.src == 0)\nself.send(Ping(1, m.dst))\nself.receive(m)", ""),
+        ("count = self.accept(m)", ""),
+        (READ + "take(self, m)", ""),
+        (READ + "self.side.receive(m)", ""),
+        (READ + "require(m in self.wire)", ""),
+        ("box = self.inbox[self.turn]\n" + READ + "require(m in box)", ""),
+        ("require(m in self.inbox[m.dst])\nself.inbox[m.dst].remove(m)", ""),
+        ("box = self.boxes[m.dst]\nrequire(m in box)\nbox.remove(m)", ""),
+        ("q = self.inbox[m.dst]\nrequire(q and q[0] == m)\nq.pop(0)", ""),
+        ("if m.src:\n x = 1\nself.receive(m)\nif m.src:\n self.turn = x", ""),
+        ("self.receive(m)\nrequire(0 <= i < j < 2)\nself.turn = j", ", i: Int, j: Int"),
+        ("self.receive(m)\nself.receive(other)", ", other: Ping"),
+        ("self.receive(m)\nrequire(0 <= i < 2)\nself.turn = i", ", i: Int"),
+        ("x = self.heard[i]\nrequire(-1 < i <= 1)\nself.turn = i\nself.receive(m)", ", i: Int"),
+        ("require(i in range(2))\nrequire(self.heard[i] == m.src)\nself.receive(m)", ", i: Int"),
+    ],
+)
+def test_both_engines_find_the_states_of_the_twin(body, parameters):
+    given = body + NOTE, "m: Ping" + parameters
+    verdict, states = twin(*given)
+    assert states > 1
+    assert outcome(checked(source(*given), 1)) == (verdict, states)
+    assert compiled_states(source(*given)) == states
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "if m.src:\n self.receive(m)",
+        "self.perhaps(m)",
+        "for i in range(m.src):\n self.receive(m)",
+        "self.turn = 1\nif m.src:\n return\nself.receive(m)",
+        "m = Ping(m.dst, 1)\nself.receive(m)",
+        "self.send(Ping(1, 1))\nself.receive(m)",
+        READ + "self.send(m)\nself.receive(m)",
+        READ + "self.network = {Ping(1, 1)}\nself.receive(m)",
+        READ + "self.wire.update({Ping(1, 1)})\nself.receive(m)",
+        READ + "self.turn = 1\nrequire(m in self.inbox[self.turn])",
+        "for q in self.inbox:\n q.insert(0, Ping(1, 1))\nrequire(m in self.inbox[m.dst])",
+        "if m.src:\n self.receive(m)\nelse:\n self.side.receive(m)",
+    ],
+)
+def test_a_guard_that_may_admit_other_values_names_none(body):
+    with pytest.raises(SpecErrors, match="no guard gives its values"):
+        instance_of(source(body + NOTE), 1)
+
+
+@pytest.mark.parametrize(
+    ("body", "verdict"),
+    [
+        ("count = self.heard[m.src + m.dst]", "holds"),  # only Ping(1, 1) would fail
+        ("count = self.heard[m.dst + 1]", "error"),
+        ("require(list(range(len(self.network)))[0] <= m.dst)", "holds"),
+    ],
+)
+def test_a_failure_counts_only_for_a_message_in_flight(body, verdict):
+    text = source(body + "\nself.receive(m)")
+    for result in (explore(instance_of(text, 1)), checked(text, 1)):
+        assert result.verdict.value == verdict
+        assert OmissionKind.LATE_GUARD.of("hear(m)") in result.omissions
+
+
+def test_a_failure_before_the_first_use_of_the_message_counts_without_one():
+    text = source("count = self.heard[2]\n" + READ + "self.receive(m)", "m: Pong")
+    evaluator = instance_of(text, 1).evaluator()
+    (step,) = evaluator.successors(*evaluator.initial_states())
+    assert isinstance(step.target, Trap)
+    assert outcome(checked(text, 1))[0] == "error"
+
+
+AHEAD = [
+    "count = self.heard[m.dst]",
+    "self.turn = 1 - self.turn",
+    "require(self.turn == 0)",
+    "require(m.src <= self.turn)",
+    "if m.dst: self.send(Pong(m.src))",
+    "if self.turn: return",
+    "if m.src: self.receive(m); return",
+    "self.network.discard(Ping(0, 1))",
+    "self.inbox.reverse()",
+    "self.inbox[0] = [Ping(1, 1)]",
+    "box = self.inbox[1]",
+    "box[:] = [Ping(0, 0)]",
+    "for q in self.inbox: q.reverse()",
+    "self.turn = choose([0, 1])",
+]
+GUARDS = [
+    "self.receive(m)",
+    "require(m in box)",
+    "require(m in self.inbox[m.dst])",
+    "require(m == self.inbox[m.src][0])",
+    "require(m == Ping(self.turn, 1))",
+]
+
+
+def test_generated_steps_are_refused_or_agree_with_the_twin():
+    cases = list(itertools.product(AHEAD, AHEAD, GUARDS))
+    accepted = 0
+    for lines in random.Random(1).sample(cases, by_depth(40, 500)):
+        body = "\n".join(["box = self.inbox[0]", *lines]) + NOTE
+        try:
+            states = compiled_states(source(body))
+        except SpecErrors:
+            continue
+        accepted += 1
+        assert twin(body) == outcome(checked(source(body), 1)) == ("holds", states), body
+    assert accepted > 5
