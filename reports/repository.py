@@ -1,8 +1,9 @@
-"""Paths relative to the repository's root, as code hosts expect them."""
+"""Paths relative to the repository's root, and hashes of lines, as code hosts expect them."""
 
 from __future__ import annotations
 
 import os
+import struct
 import sysconfig
 from collections.abc import Sequence
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 from ..support.omissions import SourceLine
 
 _INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platlib", "stdlib"))
+_HASHED = 100  # UTF-16 units from the start of a line
 
 
 def root() -> Path:
@@ -34,3 +36,23 @@ def from_root(place: SourceLine) -> SourceLine | None:
 def shown(places: Sequence[SourceLine]) -> SourceLine | None:
     """The first location inside the repository, or else the first one."""
     return next((one for one in places if from_root(one)), places[0] if places else None)
+
+
+def line_hash(place: SourceLine) -> str | None:
+    """The hash by which GitHub follows a line through commits; None if there is no such line.
+
+    It reads the text from that line on, without blanks, as a number in base 37. After a colon comes
+    the count of the lines with that text so far.
+    """
+    try:
+        text = Path(place.file).read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return None
+    text = text.replace(" ", "").replace("\t", "") + "\uffff" + "\0" * _HASHED
+    units = [unit for (unit,) in struct.iter_unpack("<H", text.encode("utf-16-le"))]
+    starts = [0, *(at for at, unit in enumerate(units, start=1) if unit == ord("\n"))]
+    if place.line > len(starts):
+        return None
+    texts = [units[start : start + _HASHED] for start in starts[: max(1, place.line)]]
+    number = sum(unit * 37**power for power, unit in enumerate(reversed(texts[-1])))
+    return f"{number % 2**64:x}:{texts.count(texts[-1])}"

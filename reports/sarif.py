@@ -1,6 +1,6 @@
 """SARIF 2.1.0: findings for code scanning, with counterexamples as code flows.
 
-A rule is a property of a model. A fingerprint covers model, property and action sequence, so it
+A rule is a property of a model. Our fingerprint covers model, property and action sequence, so it
 survives moved lines and merges instances with the same counterexample.
 
 GitHub rejects the whole file if a location lacks a path, and resolves paths from the repository's
@@ -24,7 +24,7 @@ from .doubts import placed_doubts
 from .findings import ReportedFinding, findings
 from .json_objects import Json
 from .judged import CiVerdict, JobResult
-from .repository import from_root, shown
+from .repository import from_root, line_hash, shown
 
 _SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
 _ROOT = "%SRCROOT%"
@@ -96,7 +96,7 @@ def _result(
         "level": "error",
         "message": {"text": "\n".join(lines)},
         "locations": [_location(_shown(finding))],
-        "partialFingerprints": _fingerprints(fingerprint),
+        "partialFingerprints": _fingerprints(fingerprint, _shown(finding)),
     }
     if inside := [one for one in finding.judged.lines if from_root(one.source_line)]:
         places = (_location(one.source_line, one.text) for one in inside)
@@ -125,19 +125,20 @@ def _doubt_rule(doubt: Omission) -> Json:
 
 def _doubt(doubt: Omission, rule: int) -> Json:
     fingerprint = hashlib.sha256(str(doubt).encode()).hexdigest()
+    place = doubt.place or SourceLine(".", 1)
     return {
         "ruleId": _doubt_name(doubt),
         "ruleIndex": rule,
         "level": "warning",
         "message": {"text": f"doubt: {doubt}; {doubt.remedy}"},
-        "locations": [_location(doubt.place or SourceLine(".", 1))],
-        "partialFingerprints": _fingerprints(fingerprint),
+        "locations": [_location(place)],
+        "partialFingerprints": _fingerprints(fingerprint, place),
     }
 
 
-def _fingerprints(fingerprint: str) -> Json:
-    # GitHub reads the second only.
-    return {"quorate/v1": fingerprint, "primaryLocationLineHash": fingerprint}
+def _fingerprints(fingerprint: str, place: SourceLine) -> Json:
+    # GitHub reads the second only. Its upload action warns if it computes another for the line.
+    return {"quorate/v1": fingerprint, "primaryLocationLineHash": line_hash(place) or fingerprint}
 
 
 def _notification(finding: ReportedFinding) -> Json:

@@ -259,7 +259,20 @@ def test_a_counterexample_is_one_result(judged: dict[str, JobResult]) -> None:
     (result,) = run["results"]
     assert result["message"]["text"].endswith("\nthe same in lock/again: exclusive")
     prints = result["partialFingerprints"]
-    assert prints["primaryLocationLineHash"] == prints["quorate/v1"]
+    assert prints.keys() == {"primaryLocationLineHash", "quorate/v1"}
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [(1, "96f11726f07bbeef:1"), (4, "ce93db9bf14334ac:2"), (32, "d9ebd24fce30bc54:1")],
+)
+def test_a_line_has_the_hash_of_the_upload_action(judged, tmp_path, monkeypatch, line, expected):
+    """The values are those that github/codeql-action has computed for this file."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "spec.py").write_bytes('a = "😀"\r\n\tb\n'.encode() + b"pass\n" * 30)
+    claims = (PropertySource("exclusive", "always", "", "spec.py", line),)
+    (run,) = json.loads(sarif([dataclasses.replace(judged["unexpected"], claims=claims)]))["runs"]
+    assert run["results"][0]["partialFingerprints"]["primaryLocationLineHash"] == expected
 
 
 def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, JobResult]) -> None:
@@ -272,7 +285,7 @@ def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, JobRe
     )
     other = dataclasses.replace(one, model="another")
     prints = [
-        json.loads(sarif([each]))["runs"][0]["results"][0]["partialFingerprints"]
+        json.loads(sarif([each]))["runs"][0]["results"][0]["partialFingerprints"]["quorate/v1"]
         for each in (one, moved, other)
     ]
     assert prints[0] == prints[1] != prints[2]
