@@ -32,6 +32,8 @@ LOCAL, AUTO = "local", "auto"
 _LAST_PYTHON = 3, 14  # for which the extra `cluster` installs Ray
 _PATIENCE = 3  # seconds for each answer of the head, before joining
 _SILENT_HEAD = 40.0  # seconds; Ray waits for 60
+_WAIT = "QUORATE_CLUSTER_WAIT"
+_SCALING_UP = 600  # seconds to wait for a first core, unless that variable has others
 _HELLO = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"  # and an empty frame of settings
 _SETTINGS_FRAME = b"\4"
 _DRIVER = {
@@ -112,12 +114,33 @@ def connect(address: str) -> Iterator[RayConnection]:
                 stack.enter_context(watching(cluster.address))
                 stack.callback(_leave)
                 _enter(cluster.address)
+            _await_cores(cluster)
             require_quorate(cluster.machines())
         except UsageError as error:
             raise UsageError(f"--cluster {address}: {error}") from None
         _open.append(cluster)
         stack.callback(_open.clear)
         yield cluster
+
+
+def _await_cores(cluster: RayConnection) -> None:
+    """Wait for a machine with a core. An autoscaler starts one only once a task asks for it."""
+    import ray
+
+    if any(machine.cores for machine in cluster.machines()):
+        return
+    seconds = os.environ.get(_WAIT) or str(_SCALING_UP)
+    if not re.fullmatch("[0-9]{1,6}", seconds):
+        raise UsageError(f"{_WAIT} is {seconds!r}, which is not a whole number of seconds")
+    deadline = Deadline(int(seconds))
+    demand = ray.remote(num_cpus=1)(lambda: None).remote()
+    while not any(machine.cores for machine in cluster.machines()):
+        if deadline.is_over:
+            raise UsageError(
+                f"no machine of the cluster offers a core, and none has joined within {seconds} s; "
+                f"{_WAIT} sets that time"
+            )
+        ray.wait([demand], timeout=0.5)
 
 
 def require_address(address: str) -> None:

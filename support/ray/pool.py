@@ -26,7 +26,7 @@ from ..errors import UsageError
 from ..limits import Deadline, LimitReached
 from ..processes import FinishedTask, ForkedWorker, ProcessDied, ProcessPool, Result, Task
 from . import local
-from .connection import RayConnection, gist
+from .connection import RayConnection, gist, version
 from .file_transfer import RayDriverFolders, RayWorkerFolders, packed, received, sent
 
 RETRIES = 3
@@ -87,6 +87,7 @@ class _DriverEnvironment:
     """Ray's reference to the packed files; None if the workers see the originals."""
     searched: tuple[str, ...]
     settings: Mapping[str, str]
+    version: str = field(default_factory=version)
     name: str = field(default_factory=lambda: f"quorate-{uuid.uuid4().hex}")
 
     def mirror(self) -> RayWorkerFolders | None:
@@ -221,6 +222,9 @@ def _attempt(
     """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
     import ray
 
+    if version() != job.site.version:  # The machine has joined after the driver asked them all.
+        problem = f"a new machine has {version()}; install {job.site.version} on every machine"
+        return sent((None, ProcessDied(problem))), None
     demand, mirror = _Demand(job.name), job.site.mirror()
     try:
         demand.ask()

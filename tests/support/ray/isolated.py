@@ -116,6 +116,15 @@ def another_node(**environment):
         until(lambda: node_id not in [one.node_id for one in cluster.machines()])
 
 
+@contextlib.contextmanager
+def head_without_cores():
+    """In a body that runs `@alone`: give its address, and a context manager that adds a node."""
+    _inside["token"] = token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": os.urandom(16).hex()}
+    os.environ.update(token)
+    with local.started({**token, "RAY_OVERRIDE_RESOURCES": '{"CPU": 0}'}) as address:
+        yield address, _node(address, {})
+
+
 def attempts_to_leave():
     """The kernel's count of connections and packets that found no route or no UDP listener.
 

@@ -6,16 +6,24 @@ import subprocess
 from contextlib import ExitStack, chdir, closing
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import patch
 
 import psutil
 import pytest
 
+from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.processes import ProcessDied, ProcessPool
 from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
-from quorate.tests.support.ray.isolated import another_node, on_two_nodes, private_folder
+from quorate.tests.support.ray.isolated import (
+    alone,
+    another_node,
+    head_without_cores,
+    on_two_nodes,
+    private_folder,
+)
 from quorate.tests.support.ray.tasks import act, hang_in, listed, lose, until, wait_in
 
 
@@ -93,3 +101,31 @@ def test_sources_and_tracked_files_travel_and_are_removed_afterwards():
         assert os.path.exists(mirror)
     assert (names, told) == (wanted, f"in {folder}/")
     until(lambda: not os.path.exists(mirror))
+
+
+@pytest.mark.parametrize("scales", [True, *when_deep(False)])
+@alone
+def test_a_cluster_without_cores_is_asked_for_one(scales):
+    import ray
+    from ray.autoscaler.v2.sdk import get_cluster_resource_state
+
+    def autoscale(*given, wait=ray.wait, **options):
+        state = get_cluster_resource_state(ray._raylet.GcsClient(address=address))
+        if state.pending_resource_requests and spare:
+            stack.enter_context(spare.pop())
+        return wait(*given, **options)
+
+    with head_without_cores() as (address, node), ExitStack() as stack:
+        spare = [node]
+        if not scales:
+            os.environ["QUORATE_CLUSTER_WAIT"] = "0"
+            stack.enter_context(pytest.raises(UsageError, match="none has joined within 0 s"))
+        with (
+            patch.object(ray, "wait", autoscale),
+            connect(address) as cluster,
+            pool_on(cluster, []) as pool,
+        ):
+            assert [task.result() for task in pool.run(act, ["done"])] == ["done"]
+            other = replace(pool, site=replace(pool.site, version="another Quorate"))
+            (refused,) = other.run(act, ["done"])
+            assert "install another Quorate" in str(refused.error)
