@@ -10,6 +10,8 @@ from typing import IO
 
 from ..support.escaping import plain
 from ..support.omissions import SourceLine
+from .changes import promise_sentences
+from .contents import ChangeReview
 from .doubts import placed_doubts
 from .findings import findings
 from .judged import JobResult
@@ -33,9 +35,10 @@ def without_commands(stream: IO[str]) -> Iterator[None]:
     stream.write(f"::{token}::\n")
 
 
-def workflow_commands(judged: Sequence[JobResult]) -> str:
+def workflow_commands(judged: Sequence[JobResult], review: ChangeReview | None = None) -> str:
     """A line for each finding and doubt: GitHub Actions reads them from what a step prints."""
-    lines = []
+    changed = promise_sentences(review, with_models=False) if review else []
+    lines = [_command("warning", promise.model, None, text) for text, promise in changed]
     for one in findings(judged):
         text = one.text + f"\ncheck again: {one.command}" * bool(one.command)
         level = "warning" if one.open else "error"

@@ -1,15 +1,40 @@
-"""Compares two reports: the claims, verdicts, counts and counterexamples that came or went."""
+"""Compares the verdicts of two reports, and puts the review of a change into words and JSON."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from .contents import ProtocolReport, ReportChange, ReportedInstance, states
+from ..support.plurals import counted
+from .contents import (
+    ChangeReview,
+    OldClaimResult,
+    OldClaimVerdict,
+    PromiseChange,
+    ProtocolReport,
+    ReportChange,
+    states,
+)
 from .counterexample import CounterexampleView
+from .json_objects import Json
 from .judged import CiVerdict
+from .problems import quoted_claim
 
-TOPICS = ("Model", "Verdict", "Counterexample", "Code", "Claim", "Assumption", "States")
+_BRIEF = 60  # characters of two values that a line has room for
+TOPICS = (
+    "Model",
+    "Verdict",
+    "Counterexample",
+    "Code",
+    "Claim",
+    "Step",
+    "Fairness",
+    "Bound",
+    "Instance",
+    "Assumption",
+    "Declaration",
+    "States",
+)
 """The kinds of fact, in the order in which a reviewer needs them."""
 
 
@@ -25,7 +50,7 @@ Facts = Mapping[tuple[str, str, str], ReportFact]
 
 
 def facts_of(protocols: tuple[ProtocolReport, ...]) -> Facts:
-    """Everything that two reports are compared by. Times and places are not among it."""
+    """The results that two reports are compared by. Times and places are not among them."""
     return {
         (one.name, topic, subject): ReportFact(text, "/".join(filter(None, (one.name, link))))
         for one in protocols
@@ -34,13 +59,8 @@ def facts_of(protocols: tuple[ProtocolReport, ...]) -> Facts:
 
 
 def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
-    yield "Model", protocol.name, protocol.title or protocol.name, ""
     for answer in protocol.claims:
-        name = answer.claim.name
-        yield "Claim", name, protocol.definitions.get(name) or answer.claim.text, "claims"
-        yield "Verdict", name, answer.verdict, "claims"
-    for name, text in protocol.helpers.items():
-        yield "Claim", f"{name}, which a claim uses", text, "claims"
+        yield "Verdict", answer.claim.name, answer.verdict, "claims"
     for fault in protocol.faults:
         yield "Assumption", f"the fault {fault.kind}", ", ".join(fault.actions), "assumptions"
     for case in protocol.cases:
@@ -48,7 +68,6 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
         if not case.is_proof:
             word = judged.verdict.value if judged.verdict else "error"
             yield "Verdict", f"instance {name}", word, name
-            yield from _asked(case)
         # The count of a search that a limit has ended differs from run to run.
         if (count := states(case)) and judged.ci_verdict is not CiVerdict.INCONCLUSIVE:
             yield "States", name, f"{count:,}", name
@@ -56,8 +75,6 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
             yield "Counterexample", name, _run(case.shown), name
         for claim, texts in judged.result.assumed.items():
             yield "Assumption", f"of {claim} in {name}", "\n".join(texts), "assumptions"
-    for text in protocol.assumptions:
-        yield "Assumption", text, "a condition on the parameters", "assumptions"
     for code in protocol.code:
         yield "Code", code.name, code.word, "code"
     for one in protocol.conformed:
@@ -66,28 +83,112 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
             yield "Counterexample", f"code {one.key}", _run(one.shown), link
 
 
-def _asked(case: ReportedInstance) -> Iterator[tuple[str, str, str, str]]:
-    """The claims that an instance is checked for, and its parameters and flaws."""
-    check, name = case.judged.check, case.judged.instance
-    if case.judged.evidence:
-        given = [f"{key}={value}".lower() for key, value in sorted(check.inputs.parameters.items())]
-        given += sorted(f"+{one.switch}" for one in case.flaws)
-        yield "Assumption", f"parameters of {name}", " ".join(given) or "none", name
-        checked = ", ".join(sorted(check.result.properties))
-        yield "Claim", f"checked in {name}", checked or "none", name
-
-
 def _run(shown: CounterexampleView) -> str:
     steps = (f"{one.number}. {one.text}" for one in shown.steps[1:])
     return "\n".join([shown.claim or "the code differs in the last step", *steps])
 
 
 def changes(before: Facts, now: Facts) -> tuple[ReportChange, ...]:
-    """The facts that differ. A model that came or went is one change."""
+    """The facts that differ, in the models that both reports have."""
     both = {key[0] for key in before} & {key[0] for key in now}
     found = []
     for key in {**now, **before}:
         old, new = (facts[key].text if key in facts else None for facts in (before, now))
-        if old != new and (key[0] in both or key[1] == "Model"):
+        if old != new and key[0] in both:
             found.append(ReportChange(*key, old, new, now[key].link if key in now else ""))
-    return tuple(sorted(found, key=lambda one: (one.model, TOPICS.index(one.topic))))
+    return in_order(found)
+
+
+def in_order(found: Iterable[ReportChange]) -> tuple[ReportChange, ...]:
+    """Sort changes by model and topic."""
+    return tuple(sorted(found, key=lambda change: (change.model, TOPICS.index(change.topic))))
+
+
+def review_headline(review: ChangeReview) -> str:
+    """The clause for the first line of a summary; empty if all promises stand as they did."""
+    if failing := sum(promise.fails for promise in review.promises):
+        return counted(failing, "earlier promise now fails", "earlier promises now fail")
+    if unknown := sum(promise.is_undecided for promise in review.promises):
+        return f"{counted(unknown, 'earlier promise')} could not be checked"
+    return "the promises have changed" if review.promises else ""
+
+
+def promise_sentences(
+    review: ChangeReview, *, with_models: bool
+) -> list[tuple[str, PromiseChange]]:
+    """A sentence for each changed promise. Those that fare alike and do not fail share one."""
+    groups: dict[object, list[PromiseChange]] = {}
+    for number, promise in enumerate(review.promises):
+        key = promise.model, promise.kind, promise.happened, _outcome(promise.old)
+        groups.setdefault(number if promise.fails else key, []).append(promise)
+    found = []
+    for first, *others in groups.values():
+        text = f"{first.model}: {promise_text(first)}" if with_models else promise_text(first)
+        if others:
+            text += f" The same goes for {', '.join(other.name for other in others)}."
+        found.append((text, first))
+    return found
+
+
+def promise_text(promise: PromiseChange) -> str:
+    """The sentence about one promise."""
+    subject = quoted_claim({promise.name: promise.sentence}, promise.name)
+    return f"The {promise.kind} {subject} {promise.happened}{_outcome(promise.old)}."
+
+
+def _outcome(old: OldClaimResult | None) -> str:
+    if old is None:
+        return ""
+    where = f" in {old.where}" if old.where else ""
+    if old.verdict is OldClaimVerdict.HOLDS:
+        return f"; the old one still holds{where}"
+    if old.verdict is OldClaimVerdict.UNDECIDED:
+        return f"; the old one could not be checked{where}: {old.reason.removesuffix('.')}"
+    if old.shown and old.shown.loop is not None:
+        where += ", in a run that never ends"
+    elif old.shown:
+        where += f", after {counted(len(old.shown.steps) - 1, 'step')}"
+    caveat = f" ({old.reason})" if old.reason else ""
+    return f", and the old one now fails{where}{caveat}"
+
+
+def change_text(change: ReportChange, *, with_models: bool) -> str:
+    """A change in one line, with its values if they are short."""
+    text = f"{change.topic} {change.word}: {change.subject}"
+    if change.through:
+        text += f", through {', '.join(change.through)}"
+    if values := brief_values(change):
+        text += f" ({values})"
+    return f"{change.model}: {text}" if with_models else text
+
+
+def brief_values(change: ReportChange) -> str:
+    """The old and the new value, if they fit into a line."""
+    values = " → ".join(dict.fromkeys(filter(None, (change.before, change.now))))
+    return values if len(values) <= _BRIEF and "\n" not in values else ""
+
+
+def review_json(review: ChangeReview) -> Json:
+    """The object under the key `since`."""
+    keys = ("model", "topic", "subject", "before", "now", "through")
+    return {
+        "revision": review.since,
+        "promises": [_promise_json(promise) for promise in review.promises],
+        "changes": [{key: getattr(change, key) for key in keys} for change in review.changes],
+    }
+
+
+def _promise_json(promise: PromiseChange) -> Json:
+    old = promise.old
+    run = None
+    if old and old.shown:
+        steps = [row.text for row in old.shown.steps[1:]]
+        run = {"steps": steps, "loop": old.shown.loop, "why": old.why}
+    return {
+        "model": promise.model,
+        "kind": promise.kind,
+        "name": promise.name,
+        "text": promise_text(promise),
+        "old_verdict": old.verdict.value if old else None,
+        "counterexample": run,
+    }

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from enum import Enum
 from functools import cached_property
 
 from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
 from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
+from ..traces.itf.document import ItfDocument
+from ..traces.itf.untyped import as_trace
+from ..traces.trace import Trace
 from .counterexample import CounterexampleView
 from .doubts import omissions_of
 from .implementations import ImplementationResults
@@ -142,8 +146,7 @@ class SpecGlossary:
 class ProtocolReport:
     """A model. `about` is its spec's docstring; `assumptions` constrain its parameters.
 
-    `declared` are all its properties, checked or not, and `definitions` their code. `helpers` has
-    the functions and constants that those use.
+    `declared` are all its properties, checked or not, and `definitions` their code.
     """
 
     name: str
@@ -163,7 +166,6 @@ class ProtocolReport:
     glossary: SpecGlossary = SpecGlossary()
     measurements: tuple[MarkovReport, ...] = ()
     review: ReviewResult | None = None
-    helpers: Mapping[str, str] = field(default_factory=dict)
     untested: tuple[JobResult, ...] = ()
     """The code that has a doubt in place of a verdict."""
 
@@ -315,13 +317,94 @@ class ReportChange:
     before: str | None
     now: str | None
     link: str
+    through: tuple[str, ...] = ()
+    """The helpers and constants that have changed it."""
+
+    @property
+    def word(self) -> str:
+        """`new`, `gone` or `changed`."""
+        if self.before is None:
+            return "new"
+        return "gone" if self.now is None else "changed"
+
+
+class OldClaimVerdict(Enum):
+    """The verdicts of an earlier claim on today's design, the gravest first."""
+
+    FAILS = "fails"
+    UNDECIDED = "undecided"
+    HOLDS = "holds"
+
+
+@dataclass(frozen=True)
+class OldClaimResult:
+    """A verdict, the instances `where` it was reached, and the `reason` for any doubt about it."""
+
+    verdict: OldClaimVerdict
+    where: str = ""
+    reason: str = ""
+    shown: CounterexampleView | None = None
+    document: ItfDocument | None = None
+    roles: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def why(self) -> list[str]:
+        """The lines about the values that make the claim false."""
+        return self.shown.why.lines() if self.shown and self.shown.why else []
+
+    def trace(self) -> Trace | None:
+        """The counterexample, as far as it can be read without its spec."""
+        if self.document is None:
+            return None
+        trace = as_trace(self.document)
+        return replace(trace, meta=replace(trace.meta, roles=self.roles))
+
+
+@dataclass(frozen=True)
+class PromiseChange:
+    """A promise, or a thing of another `kind`, after whose change a pass may mean less.
+
+    `happened` continues a sentence about it. `old` is its earlier form, judged on today's design.
+    """
+
+    model: str
+    kind: str
+    name: str
+    happened: str
+    sentence: str = ""
+    old: OldClaimResult | None = None
+
+    @property
+    def fails(self) -> bool:
+        """True if today's design breaks the earlier form."""
+        return self.old is not None and self.old.verdict is OldClaimVerdict.FAILS
+
+    @property
+    def is_undecided(self) -> bool:
+        """True if the earlier form could not be checked."""
+        return self.old is not None and self.old.verdict is OldClaimVerdict.UNDECIDED
+
+
+@dataclass(frozen=True)
+class ChangeReview:
+    """The differences `since` a revision. The gravest of the `promises` comes first."""
+
+    since: str
+    changes: tuple[ReportChange, ...] = ()
+    promises: tuple[PromiseChange, ...] = ()
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """A doubt about the earlier promises that could not be checked."""
+        names = [promise.name for promise in self.promises if promise.is_undecided]
+        return (OmissionKind.UNCHECKED_PROMISE.listing(names),) if names else ()
 
 
 @dataclass(frozen=True)
 class ReportContents:
     """A whole report, with the time, version and command that produced it.
 
-    `changes` are those `since` a revision, if one is given.
+    `changes` and `promises` are those that differ `since` a revision, if one is given.
     """
 
     made: str
@@ -330,6 +413,12 @@ class ReportContents:
     protocols: tuple[ProtocolReport, ...]
     since: str = ""
     changes: tuple[ReportChange, ...] = ()
+    promises: tuple[PromiseChange, ...] = ()
+
+    @property
+    def review(self) -> ChangeReview:
+        """The comparison with that revision; an empty one without."""
+        return ChangeReview(self.since, self.changes, self.promises)
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
@@ -340,7 +429,7 @@ class ReportContents:
                 found += within(f"{protocol.name}, measure {one.name}", one.omissions)
             if protocol.review:
                 found += within(f"review of {protocol.name}", protocol.review.omissions)
-        return found
+        return found + self.review.omissions
 
 
 def states(case: ReportedInstance) -> int | None:

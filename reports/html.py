@@ -17,6 +17,7 @@ from ..support.omissions import doubt_lines
 from ..support.plurals import counted
 from ..traces.claims.explanation import Explanation
 from ..traces.differences import FieldDiff
+from .changes import promise_sentences, review_headline
 from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
@@ -62,6 +63,8 @@ def render(contents: ReportContents) -> str:
     """The whole page."""
     return template("page.html").render(
         contents=contents,
+        changed=promise_sentences(contents.review, with_models=len(contents.protocols) > 1),
+        change_headline=review_headline(contents.review),
         total=_total(contents),
         problems=problems(contents.protocols),
         assurance=assurance(contents.protocols),

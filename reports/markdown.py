@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 from collections.abc import Iterator, Sequence
 
@@ -9,6 +10,8 @@ from ..support.escaping import plain
 from ..support.omissions import doubt_lines
 from ..support.plurals import counted
 from ..traces.display.mermaid import mermaid
+from .changes import brief_values, change_text, promise_sentences, review_headline
+from .contents import ChangeReview
 from .doubts import omissions_of
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
@@ -18,9 +21,16 @@ _MOST = 50
 """Maximum findings in a summary. GitHub truncates it at one megabyte."""
 
 
-def markdown(judged: Sequence[JobResult]) -> str:
+def markdown(judged: Sequence[JobResult], review: ChangeReview | None = None) -> str:
     """The text. GitHub and GitLab draw the diagram."""
-    lines = [*_head(judged), *_findings(list(findings(judged))), *_table(judged)]
+    several = len({job.model for job in judged}) > 1
+    lines = [
+        *_head(judged, review or ChangeReview(""), with_models=several),
+        *_findings(list(findings(judged))),
+    ]
+    if review is not None:
+        lines += _changes(review, with_models=several)
+    lines += _table(judged)
     return plain("\n".join(lines) + "\n")
 
 
@@ -60,13 +70,37 @@ _WORDS = {
 }
 
 
-def _head(judged: Sequence[JobResult]) -> Iterator[str]:
-    doubts = doubt_lines(omissions_of(judged))
+def _head(judged: Sequence[JobResult], review: ChangeReview, *, with_models: bool) -> Iterator[str]:
+    doubts = doubt_lines((*omissions_of(judged), *review.omissions))
     also = f", with {counted(len(doubts), 'doubt')}" if doubts else ""
-    yield f"## Quorate: {headline(judged)}{also}"
+    first = f"{review_headline(review)}; " if review.promises else ""
+    yield f"## Quorate: {first}{headline(judged)}{also}"
     yield ""
-    yield from (f"- {_plain(' '.join(one.splitlines()))}" for one in doubts)
-    yield from [""] * bool(doubts)
+    sentences = [text for text, _ in promise_sentences(review, with_models=with_models)]
+    if items := sentences + doubts:
+        yield from (f"- {_plain(' '.join(item.splitlines()))}" for item in items)
+        yield ""
+    for promise in review.promises[:_MOST]:
+        if promise.old and (trace := promise.old.trace()):
+            yield f"### The old {_plain(promise.name)} on the new design"
+            yield ""
+            if promise.old.why:
+                yield from _fenced("\n".join(promise.old.why))
+            yield from _fenced(mermaid(trace).rstrip(), "mermaid")
+
+
+def _changes(review: ChangeReview, *, with_models: bool) -> Iterator[str]:
+    title = "Changes" if review.changes or review.promises else "No design has changed"
+    yield f"### {title} since {_plain(review.since)}"
+    yield ""
+    for number, change in enumerate(review.changes):
+        yield _plain(" ".join(change_text(change, with_models=with_models).split()))
+        yield ""
+        if number < _MOST and change.before != change.now and not brief_values(change):
+            before = (change.before or "").splitlines()
+            now = (change.now or "").splitlines()
+            lines = list(difflib.unified_diff(before, now, lineterm=""))
+            yield from _fenced("\n".join(lines[3:]), "diff")
 
 
 def _findings(found: Sequence[ReportedFinding]) -> Iterator[str]:

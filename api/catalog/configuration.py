@@ -64,13 +64,17 @@ def read_configuration(file: Path | None) -> tuple[CiConfiguration, Path]:
     `file` defaults to the nearest `pyproject.toml`. Other files may omit the `[tool.quorate]`
     header. A folder stands for its `pyproject.toml`.
     """
-    file = _nearest() if file is None else file
-    if os.path.isfile(file / PROJECT):
-        file /= PROJECT
+    file = configuration_file(file)
     found = configured(file)
     if found is None:
         raise ManifestError(f"{file}: there is no [tool.quorate]; for example:\n{_EXAMPLE}")
     return found, file.parent
+
+
+def configuration_file(given: Path | None) -> Path:
+    """The file that `read_configuration` reads. Raises UsageError."""
+    file = _nearest() if given is None else given
+    return file / PROJECT if os.path.isfile(file / PROJECT) else file
 
 
 def configured(file: Path) -> CiConfiguration | None:

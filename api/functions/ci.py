@@ -7,6 +7,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
+from ...reports.changes import review_headline, review_json
+from ...reports.contents import ChangeReview
 from ...reports.doubts import omissions_of
 from ...reports.findings import ReportedFinding, findings
 from ...reports.implementations import instances
@@ -15,17 +17,24 @@ from ...reports.judged import JobResult
 from ...reports.markdown import headline
 from ...support.errors import UsageError
 from ...support.plurals import counted
-from ...support.results import CommandResult, gravest
+from ...support.results import CommandResult, Status, gravest
 from ...traces.statements import statements_json
 from .. import arguments
 from ..arguments import SpecLike
 from ..calls import api_function
-from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
+from ..catalog.configuration import (
+    CiConfiguration,
+    configuration_file,
+    manifests_of,
+    overridden,
+    read_configuration,
+)
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.registry import from_manifest
 from ..judging.implementations import TypedJobResult, has_attached_code
 from ..judging.project import CiShard, judge_cases, judge_implementations
+from ..judging.revisions import GitRevision
 from ..judging.specs import cases_of, unreadable
 from ..kept_traces import KeptTrace, kept_traces
 from ..progress import ProgressCallback
@@ -39,6 +48,8 @@ class JudgedProject(Result[Sequence[JobResult]]):
     """The result of `ci`."""
 
     _traces: tuple[KeptTrace, ...] = ()
+    review: ChangeReview | None = None
+    """The comparison with the revision that `since` names."""
 
     def _document(self) -> Json:
         tested = [job for job in self.evidence if job.implementation and not job.is_untested]
@@ -46,6 +57,7 @@ class JudgedProject(Result[Sequence[JobResult]]):
             "status": int(self.status),
             "instances": [_instance_json(job) for job in instances(self.evidence)],
             "implementations": [_implementation_json(job) for job in tested],
+            **({"since": review_json(self.review)} if self.review else {}),
         }
 
     def _spec_errors(self) -> Iterable[SpecErrorEntry]:
@@ -66,44 +78,63 @@ def ci(
     part: str = "1/1",
     stages: Iterable[str] | None = None,
     seed: int | None = None,
+    since: str | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[Sequence[JobResult]]:
     """Judge a project's instances and implementations by its manifests, as `quorate ci` does.
 
     `config` is the project's folder, its configuration as a file or an object, or the class of a
-    spec that has a manifest. The default is the nearest `pyproject.toml`.
+    spec that has a manifest. The default is the nearest `pyproject.toml`. With `since`, a revision
+    of git, the promises of that revision are checked too.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
     require_one_of(cluster, workers_given=workers is not None)
-    configuration, folder = _configuration(config)
+    configuration, file = _configuration(config)
+    folder = file.parent if file else Path()
     selected = arguments.stages_of(stages)
     names = None if selected is None else tuple(stage.value for stage in selected)
     configuration = overridden(configuration, slow=slow, workers=workers, stages=names, seed=seed)
     shard = CiShard.named(part)
-    return judge_project(configuration, folder, cache=cache, part=shard, cluster=cluster)
+    return judge_project(
+        configuration, folder, cache=cache, part=shard, cluster=cluster, since=since, file=file
+    )
 
 
-def _configuration(config: SpecLike | CiConfiguration | None) -> tuple[CiConfiguration, Path]:
-    """The configuration, and the folder that its paths are relative to."""
+def _configuration(
+    config: SpecLike | CiConfiguration | None,
+) -> tuple[CiConfiguration, Path | None]:
+    """The configuration, and its file if it has one."""
     if isinstance(config, CiConfiguration):
         config = replace(config, manifests=arguments.names_of("manifests", config.manifests))
         config.validate()
-        return config, Path()
+        return config, None
     if isinstance(config, type):
         model = arguments.model_of(config)
         if model.manifest is None:
             raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
         if from_manifest(model.manifest).spec is not config:
             raise UsageError(f"{model.manifest.path} is about another class than {model.name}")
-        return CiConfiguration((relative(str(model.manifest.path)),)), Path()
-    return read_configuration(arguments.optional_path("config", config))
+        return CiConfiguration((relative(str(model.manifest.path)),)), None
+    file = configuration_file(arguments.optional_path("config", config))
+    return read_configuration(file)[0], file
 
 
 def judge_project(
-    configuration: CiConfiguration, folder: Path, *, cache: bool, part: CiShard, cluster: str | None
+    configuration: CiConfiguration,
+    folder: Path,
+    *,
+    cache: bool,
+    part: CiShard,
+    cluster: str | None,
+    since: str | None = None,
+    file: Path | None = None,
 ) -> Result[Sequence[JobResult]]:
-    """Judge the specs, and then the code. Raises UsageError before anything is judged."""
+    """Judge the specs, and then the code. Raises UsageError before anything is judged.
+
+    The first part also reviews the change `since` a revision. `file` has the configuration.
+    """
+    revision = None if since is None else GitRevision.named(since)
     known = list(manifests_of(configuration, folder))
     began = time.perf_counter()
     judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
@@ -125,8 +156,22 @@ def judge_project(
     judged = [TypedJobResult(**vars(job)) for job in judged]
     saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
     traces = tuple(kept_traces(saved))
-    result = JudgedProject.of(_verdict(judged, time.perf_counter() - began))
-    return replace(result, _traces=traces)
+    review = None
+    if revision is not None and part.number == 1:
+        from ..judging.change.review import review_change
+        from ..judging.earlier_facts import project_at
+
+        earlier = project_at(
+            revision, (), configuration, folder, file=file, judges=False, cache=cache
+        )
+        review = review_change(revision.title, earlier, manifests, configuration, began)
+    verdict = _verdict(judged, time.perf_counter() - began)
+    if review is not None and review.promises:
+        reason = f"{review_headline(review)}; {verdict.reason}"
+        if verdict.status is Status.HOLDS:
+            reason = f"but {reason}"
+        verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
+    return replace(JudgedProject.of(verdict), _traces=traces, review=review)
 
 
 def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:

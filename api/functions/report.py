@@ -7,8 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...reports.changes import changes, facts_of
+from ...reports.changes import changes, facts_of, in_order, promise_sentences, review_json
 from ...reports.contents import ReportContents
+from ...reports.json_objects import Json
 from ...reports.problems import KNOWN, assurance, problems
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status, gravest
@@ -17,13 +18,20 @@ from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.built_in import is_built_in
-from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
+from ..catalog.configuration import (
+    CiConfiguration,
+    configuration_file,
+    manifests_of,
+    overridden,
+    read_configuration,
+)
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.objects import held
 from ..catalog.registry import find
 from ..folders import require_file, write_or_note
-from ..judging.earlier_facts import facts_at
+from ..judging.change.review import review_change
+from ..judging.earlier_facts import project_at
 from ..judging.implied import implied_manifest, is_implied
 from ..judging.protocols import contents_of
 from ..judging.report_data import ReportLimits
@@ -47,6 +55,10 @@ class ReportResult(Result[ReportContents]):
         from ...reports.html import render
 
         return render(self.evidence)
+
+    def _document(self) -> Json:
+        since = {"since": review_json(self.evidence.review)} if self.evidence.since else {}
+        return super()._document() | since
 
     def _counterexamples(self) -> Iterator[Counterexample]:
         return (trace.counterexample() for trace in self._traces)
@@ -76,8 +88,10 @@ def report(
     if models and config is None:
         configuration = CiConfiguration(())
         folder = Path()
+        config_file = None
     else:
-        configuration, folder = read_configuration(arguments.optional_path("config", config))
+        config_file = configuration_file(arguments.optional_path("config", config))
+        configuration, folder = read_configuration(config_file)
     configuration = overridden(configuration, slow=slow, workers=workers)
     file = arguments.optional_path("out", out)
     if file is not None:
@@ -90,6 +104,7 @@ def report(
         since=since,
         effort=ReportLimits(trials=trials, slow=configuration.slow),
         set_=arguments.assignments_of(parameters),
+        config_file=config_file,
     )
     if file is None or write_or_note(file, result.page(), "--out"):
         return result
@@ -105,6 +120,7 @@ def report_on(
     since: str | None,
     effort: ReportLimits | None,
     set_: Sequence[str],
+    config_file: Path | None = None,
 ) -> ReportResult:
     """Judge `models`, or else the configured manifests, whose paths are relative to `folder`.
 
@@ -122,18 +138,24 @@ def report_on(
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
     if revision is not None:
-        before = facts_at(revision, named, configuration, folder, cache=cache)
-        contents = replace(
-            contents, since=revision.title, changes=changes(before, facts_of(protocols))
+        earlier = project_at(
+            revision, named, configuration, folder, file=config_file, judges=True, cache=cache
         )
+        review = review_change(
+            revision.title, earlier, manifests, configuration, time.perf_counter()
+        )
+        found = in_order([*review.changes, *changes(earlier.facts, facts_of(protocols))])
+        contents = replace(contents, since=review.since, changes=found, promises=review.promises)
     jobs = (job for protocol in protocols for job in protocol.judged)
     traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
     return replace(ReportResult.of(_verdict(contents)), _traces=traces)
 
 
 def problem_texts(contents: ReportContents) -> list[str]:
-    """A sentence for each problem that the manifests do not list as known."""
-    return [problem.text for problem in problems(contents.protocols) if problem.weight != KNOWN]
+    """A sentence for each changed promise, and each problem that no manifest lists as known."""
+    changed = promise_sentences(contents.review, with_models=len(contents.protocols) > 1)
+    found = [problem.text for problem in problems(contents.protocols) if problem.weight != KNOWN]
+    return [*found[:1], *(text for text, _ in changed), *found[1:]]
 
 
 def without_page(result: ReportResult) -> ReportResult:

@@ -1,4 +1,4 @@
-"""Judges a project as it was at a revision of git, for `report --since`.
+"""Reads and judges a project as it was at a revision of git, for `--since`.
 
 This takes a new process, since the caller has imported today's modules.
 """
@@ -14,13 +14,14 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...language.base.diagnostics import SpecErrors
-from ...reports.changes import Facts, facts_of
+from ...reports.changes import facts_of
 from ...support import programs
 from ...support.errors import UsageError
 from ..calls import api_function
-from ..catalog.configuration import CiConfiguration, manifests_of
+from ..catalog.configuration import CiConfiguration, configured, manifests_of
 from ..catalog.locations import relative
 from ..catalog.manifest import Manifest, ManifestError, load
+from .change.review import EarlierProject, outlines_of
 from .protocols import contents_of
 from .report_data import ReportLimits
 from .revisions import GitRevision, RevisionCheckout
@@ -29,21 +30,29 @@ _EXCHANGE = "_QUORATE_EXCHANGE"
 """The variable that tells the new process the folder of its request and its answer."""
 
 
-def facts_at(
+def project_at(
     revision: GitRevision,
     named: Sequence[Manifest],
     configuration: CiConfiguration,
     folder: Path,
     *,
+    file: Path | None,
+    judges: bool,
     cache: bool,
-) -> Facts:
-    """The facts of the named models at a revision, or else of all configured ones.
+) -> EarlierProject:
+    """The named models at a revision, or else all that were or are configured in `file`.
 
-    Raises UsageError if they cannot be judged.
+    Raises UsageError if it `judges` them, and they cannot be judged.
     """
     with revision.copied() as copy:
+        with contextlib.suppress(UsageError):  # The file is new.
+            if file is not None and (then := configured(copy.of(file))):
+                patterns = (*then.manifests, *configuration.manifests)
+                configuration = replace(configuration, manifests=patterns)
         paths = _manifests_then(copy, named, configuration, folder)
-        return _ask(copy, paths, configuration, cache=cache) if paths else {}
+        if not paths:
+            return EarlierProject()
+        return _ask(copy, paths, configuration, judges=judges, cache=cache)
 
 
 def _manifests_then(
@@ -61,15 +70,20 @@ def _manifests_then(
 
 
 def _ask(
-    copy: RevisionCheckout, paths: list[Path], configuration: CiConfiguration, *, cache: bool
-) -> Facts:
+    copy: RevisionCheckout,
+    paths: list[Path],
+    configuration: CiConfiguration,
+    *,
+    judges: bool,
+    cache: bool,
+) -> EarlierProject:
     """Run this module as a program in the copy, and read its answer."""
     here = copy.of(Path())
     here.mkdir(parents=True, exist_ok=True)
     request_file = copy.root.with_name("request")
     answer_file = copy.root.with_name("answer")
     configuration = replace(configuration, trace_dir=str(copy.root.with_name("traces")))
-    request_file.write_bytes(pickle.dumps((paths, configuration, cache)))
+    request_file.write_bytes(pickle.dumps((paths, configuration, judges, cache)))
     ran = programs.run(
         [sys.executable, "-P", "-m", __name__],
         cwd=here,
@@ -77,7 +91,7 @@ def _ask(
         | {"PYTHONPATH": copy.search_path(sys.path), _EXCHANGE: str(copy.root.parent)},
         encoding="utf-8",
     )
-    answer: Facts | str
+    answer: EarlierProject | str
     if ran.returncode == 0 and answer_file.exists():
         answer = pickle.loads(answer_file.read_bytes())
     else:
@@ -85,23 +99,39 @@ def _ask(
     if isinstance(answer, str):
         why = answer.replace(f"{copy.root}{os.sep}", "")
         raise UsageError(f"--since: that revision cannot be judged: {why}")
+    for outline in answer.outlines:
+        outline.problem = outline.problem.replace(f"{copy.root}{os.sep}", "")
     return answer
 
 
 @api_function
-def _answer(paths: list[Path], configuration: CiConfiguration, *, cache: bool) -> Facts | str:
-    """The facts of some manifests, or the reason why they have none."""
+def _answer(
+    paths: list[Path], configuration: CiConfiguration, *, judges: bool, cache: bool
+) -> EarlierProject | str:
+    """The project of some manifests, or the reason why it cannot be judged."""
+    project = EarlierProject()
+    manifests = []
+    for path in (relative(str(path)) for path in paths):
+        try:
+            manifests.append(load(Path(path)))
+        except ManifestError as error:
+            if judges:
+                return str(error)
+            project.unreadable[path] = str(error)
+    project.outlines = outlines_of(manifests, configuration)
+    if not judges:
+        return project
     effort = ReportLimits(max_states=0, seconds=0, trials=0)
     try:
-        manifests = [load(Path(relative(str(path)))) for path in paths]
-        return facts_of(contents_of(manifests, configuration, effort=effort, cache=cache))
+        protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
+        return replace(project, facts=facts_of(protocols))
     except (UsageError, SpecErrors) as error:
         return str(error)
 
 
 def _main(exchange: Path) -> None:
-    paths, configuration, cache = pickle.loads((exchange / "request").read_bytes())
-    answer = _answer(paths, configuration, cache=cache)
+    paths, configuration, judges, cache = pickle.loads((exchange / "request").read_bytes())
+    answer = _answer(paths, configuration, judges=judges, cache=cache)
     (exchange / "answer").write_bytes(pickle.dumps(answer))
 
 

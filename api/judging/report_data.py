@@ -71,7 +71,6 @@ CODE = "code"
 """The only lane beside a counterexample if the code has no switch for the flaw."""
 _WIDE = 400  # columns of a race's table: a page wraps its lines, so none is cut
 _FAULTS = *BY_ENVIRONMENT, Kind.TIMEOUT
-_LANGUAGE = "quorate.language"
 
 
 @dataclass(frozen=True)
@@ -118,7 +117,6 @@ def protocol_of(
         listing=None if manifest.extends else _listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
         definitions={name: _source(model.definition(name)) for name in model.properties},
-        helpers=_helpers(model),
         premises=premises(
             model, cases, attribute_meanings(model.spec), effort.trials, instance.assumptions
         ),
@@ -167,29 +165,6 @@ def _source(function: Callable[..., Any]) -> str:
         return ast.unparse(ast.parse(textwrap.dedent(inspect.getsource(function))))
     except (OSError, TypeError, SyntaxError):
         return ""
-
-
-def _helpers(model: Model) -> dict[str, str]:
-    """The code of the functions, and the values of the constants, that claims name at any depth."""
-    found: dict[str, str] = {}
-    functions = [inspect.unwrap(model.definition(name)) for name in model.properties]
-    for function in functions:
-        for node in ast.walk(ast.parse(_source(function))):
-            match node:
-                case ast.Name(id=name):
-                    value = function.__globals__.get(name)
-                    if isinstance(value, int | str):
-                        found[name] = repr(value)
-                case ast.Attribute(attr=name):
-                    value = getattr(model.spec, name, None)
-                    value = value.fget if isinstance(value, property) else value
-                case _:
-                    continue
-            value = inspect.unwrap(value) if inspect.isfunction(value) else None
-            if value and value not in functions and not str(value.__module__).startswith(_LANGUAGE):
-                functions.append(value)
-                found[value.__qualname__] = _source(value)
-    return found
 
 
 def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) -> ProtocolReport:

@@ -28,7 +28,13 @@ class GitRevision:
         """The commit of that name in the current repository. Raises UsageError."""
         root = Path(_git(Path.cwd(), ["rev-parse", "--show-toplevel"])).resolve()
         wanted = ["rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"]
-        commit = _git(root, wanted, f"git knows no revision {name!r}")
+        problem = f"git knows no revision {name!r}"
+        if _git(root, ["rev-parse", "--is-shallow-repository"]) == "true":
+            problem += (
+                " in this shallow clone: fetch it, as with `git fetch --unshallow`, or with"
+                " `fetch-depth: 0` in GitHub's checkout"
+            )
+        commit = _git(root, wanted, problem)
         return cls(root, commit, _git(root, ["log", "-1", "--format=%h %s", commit]))
 
     @contextlib.contextmanager

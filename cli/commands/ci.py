@@ -16,11 +16,13 @@ from rich.text import Text
 from ...api.catalog.configuration import CiConfiguration
 from ...api.catalog.named_code import replay_command
 from ...api.functions import ci as function
-from ...api.functions.ci import judge_project, sorted_findings
+from ...api.functions.ci import JudgedProject, judge_project, sorted_findings
 from ...api.judging.project import CiShard
 from ...api.results import Result
 from ...api.running.replay import load
 from ...reports.annotations import in_github, without_commands, workflow_commands
+from ...reports.changes import promise_sentences
+from ...reports.contents import ChangeReview
 from ...reports.findings import ReportedFinding
 from ...reports.implementations import implementations, instances
 from ...reports.judged import CiVerdict, JobResult
@@ -34,6 +36,7 @@ from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from ...traces.display.fitting import TextSizeLimit
 from ...traces.display.render import trace_lines
 from ...traces.trace import Trace
+from ..rendering.changes import review_details
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say, stdout_is_ours
@@ -69,12 +72,11 @@ class _CiOutputWriters:
 
     def __init__(self, asked: CiOutputTargets) -> None:
         self._json = JsonOutput(asked.json, excused=UsageError)
-        self._texts = [
-            (OutputTarget(asked.junit, "--junit", excused=UsageError), junit),
-            (OutputTarget(asked.sarif, "--sarif", excused=UsageError), sarif),
-            (OutputTarget(asked.markdown, "--markdown", excused=UsageError), markdown),
-        ]
-        on_stdout = [o for o in (self._json, *(o for o, _ in self._texts)) if o.on_stdout]
+        self._junit = OutputTarget(asked.junit, "--junit", excused=UsageError)
+        self._sarif = OutputTarget(asked.sarif, "--sarif", excused=UsageError)
+        self._markdown = OutputTarget(asked.markdown, "--markdown", excused=UsageError)
+        outputs = (self._json, self._junit, self._sarif, self._markdown)
+        on_stdout = [output for output in outputs if output.on_stdout]
         if len(on_stdout) > 1:
             raise UsageError("only one of the results can go to stdout: name files for the others")
         self.on_stdout = bool(on_stdout)
@@ -88,7 +90,8 @@ class _CiOutputWriters:
     def write(self, result: Result[Sequence[JobResult]]) -> None:
         """Write every output. An internal error in one is raised after the others are written."""
         faults = []
-        for output, text in self._texts:
+        summary = partial(markdown, review=_review_of(result))
+        for output, text in ((self._junit, junit), (self._sarif, sarif), (self._markdown, summary)):
             if output.wanted:
                 try:
                     output.write_text(text(result.evidence))
@@ -113,6 +116,7 @@ def command(
     sarif: Annotated[str | None, options.output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, options.output_option("Write a Markdown summary.")] = None,
     json: options.JsonOption = None,
+    since: options.SinceOption = None,
 ) -> Result[Sequence[JobResult]]:
     """Check a project's instances and implementations against the expectations in its manifests."""
     writers = _CiOutputWriters(CiOutputTargets(json, junit, sarif, markdown))
@@ -125,6 +129,7 @@ def command(
         part=part,
         stages=stages,
         seed=seed,
+        since=since,
     )
     return _show(result, writers)
 
@@ -144,19 +149,29 @@ def ci(
     return _show(result, writers)
 
 
+def _review_of(result: Result[Sequence[JobResult]]) -> ChangeReview | None:
+    return result.review if isinstance(result, JudgedProject) else None
+
+
 def _show(
     result: Result[Sequence[JobResult]], writers: _CiOutputWriters
 ) -> Result[Sequence[JobResult]]:
+    review = _review_of(result)
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):
-            present(result, partial(_details, result.covered))
-    _tell_github(result.evidence, sys.stderr if writers.on_stdout else sys.stdout)
+            present(result, partial(_details, result.covered, review))
+    _tell_github(result.evidence, review, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
 
 
-def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSection]:
+def _details(
+    covered: str, review: ChangeReview | None, judged: Sequence[JobResult]
+) -> Iterator[ScreenSection]:
     """A line for each model, and the findings with one counterexample."""
+    several = len({job.model for job in judged}) > 1
+    for text, promise in promise_sentences(review, with_models=several) if review else ():
+        yield Text(text, style="red" if promise.fails else "yellow")
     found = sorted_findings(judged)
     if found:
         yield covered
@@ -169,6 +184,8 @@ def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSectio
             yield from _steps(finding, trace)
             is_drawn = True
         yield from _commands(finding, trace)
+    if review is not None:
+        yield from review_details(review, with_models=several)
 
 
 def _described(finding: ReportedFinding) -> Iterator[ScreenSection]:
@@ -238,15 +255,15 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         yield from more(f"all {len(models)} models")
 
 
-def _tell_github(judged: Sequence[JobResult], stream: IO[str]) -> None:
+def _tell_github(judged: Sequence[JobResult], review: ChangeReview | None, stream: IO[str]) -> None:
     """Write annotations and the job summary when running in GitHub Actions."""
     if in_github():
         with tolerating_closed_output():
-            stream.write(workflow_commands(judged))
+            stream.write(workflow_commands(judged, review))
     summary = os.environ.get("GITHUB_STEP_SUMMARY")
     if summary:
         try:
             with open(summary, "a", encoding="utf-8") as file:
-                file.write(markdown(judged))
+                file.write(markdown(judged, review))
         except OSError as error:
             say(f"warning: no summary of the job: {summary}: {error.strerror}")

@@ -22,19 +22,20 @@ from ...api.functions.report import (
     without_page,
 )
 from ...api.judging.report_data import ReportLimits
+from ..rendering.changes import review_details
 from ..terminal.options import (
     MODEL_HELP,
     CacheOption,
     ConfigOption,
     JobsOption,
     SetOption,
+    SinceOption,
     SlowOption,
     int_option,
     path_option,
-    text_option,
 )
 from ..terminal.outputs import OutputTarget
-from ..terminal.screen import present
+from ..terminal.screen import ScreenSection, present
 from ..terminal.status import guarded
 
 _TRIALS = "Time per model for checks without each of its assumptions, and again for its review."
@@ -52,10 +53,7 @@ def command(
     slow: SlowOption = None,
     workers: JobsOption = None,
     cache: CacheOption = True,
-    since: Annotated[
-        str | None,
-        text_option("REVISION", "Also show what has changed since this commit of git."),
-    ] = None,
+    since: SinceOption = None,
     trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(ReportLimits.trials),
 ) -> ReportResult:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
@@ -100,7 +98,10 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     result = replace(result, evidence=replace(result.evidence, command=command))
     written = output.write_text(result.page())
     told = problem_texts(result.evidence)
-    details: list[str | Text] = list(told[1:])
+    details: list[ScreenSection] = list(told[1:])
+    contents = result.evidence
+    if contents.since:
+        details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:
         if written:
             details.append(Text(str(out), no_wrap=True))

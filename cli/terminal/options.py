@@ -209,5 +209,9 @@ JsonOption = Annotated[str | None, output_option("Write the result as one JSON o
 ConfigOption = Annotated[
     Path | None, path_option("FILE", "Configuration. Default: [tool.quorate] in pyproject.toml.")
 ]
+SinceOption = Annotated[
+    str | None,
+    text_option("REVISION", "Show the changes since this git commit, and check its promises."),
+]
 SlowOption = Annotated[bool | None, typer.Option("--slow/--fast", help="Include slow instances.")]
 CacheOption = Annotated[bool, typer.Option("--cache/--no-cache", help="Reuse earlier verdicts.")]

@@ -23,6 +23,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          fetch-depth: 2 # A pull request is checked out as a merge, whose first parent is its base.
       - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
@@ -38,7 +39,9 @@ jobs:
           restore-keys: quorate-
 
       # Annotations and the summary of the job need no option.
-      - run: quorate ci --junit quorate.xml --sarif quorate.sarif
+      - run: quorate ci --junit quorate.xml --sarif quorate.sarif ${BASE:+--since=$BASE}
+        env:
+          BASE: ${{ github.event_name == 'pull_request' && 'HEAD^' || '' }}
 
       # Kept when something is wrong, or time was up: what was right need not be judged again.
       - uses: actions/cache/save@v5
@@ -47,10 +50,12 @@ jobs:
           path: .quorate-cache
           key: quorate-${{ github.run_id }}-${{ github.run_attempt }}
 
-      # The token of a pull request from a fork may not write findings.
+      # The token of a pull request from a fork may not write findings. A private repository needs
+      # Code Security: if yours has it, set its variable QUORATE_CODE_SCANNING to true.
       - uses: github/codeql-action/upload-sarif@v4
         if: >-
           (success() || failure()) && hashFiles('quorate.sarif') != '' &&
+          (!github.event.repository.private || vars.QUORATE_CODE_SCANNING == 'true') &&
           (github.event_name == 'push' || github.event.pull_request.head.repo.full_name == github.repository)
         with:
           sarif_file: quorate.sarif

@@ -606,6 +606,7 @@ class OmissionKind(BaseKind):
     PAST_ERROR = _LIMIT, "runs past an error: {}", "run `quorate check` with these values"
     UNDECIDED_MUTANT = _DOUBT, "{}", "mutate a smaller instance"
     NO_MUTANT = _DOUBT, "no mutant was judged", "mutate the model that defines the actions"
+    UNCHECKED_PROMISE = _DOUBT, "earlier promises without a verdict: {}", "read their changes"
     UNJUDGED_VERSION = _DOUBT, "versions without a result: {}", "make the adapter work with them"
     ALTERNATING_VERSIONS = _DOUBT, "bad and good versions alternate", "search with --good and --bad"
     UNTRIED_VERSION = _LIMIT, "{} that bisection has skipped", "replay the trace on each"

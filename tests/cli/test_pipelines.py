@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -55,10 +56,17 @@ def strings(item: Any) -> Iterator[str]:
             yield from strings(inner)
 
 
+def expanded(line: str, **variables: str) -> list[str]:
+    """The words that a shell makes of a command."""
+    return subprocess.check_output(
+        ["/bin/sh", "-c", f"echo {line}"], env=variables, text=True
+    ).split()
+
+
 def run_commands(quorate: Quorate, lines: list[str]) -> None:
     """Run those that are ours; the others are `pip`, and come first."""
     assert [shlex.split(line)[0] for line in lines] == ["python", "quorate"]
-    assert quorate(*shlex.split(lines[-1])[1:]).status == 0
+    assert quorate(*expanded(lines[-1])[1:]).status == 0
 
 
 def test_the_workflow_for_github(project: Quorate) -> None:
@@ -74,6 +82,11 @@ def test_the_workflow_for_github(project: Quorate) -> None:
     assert Path(given["github/codeql-action/upload-sarif"]["sarif_file"]).is_file()
     for path in given["actions/upload-artifact"]["path"].split():
         assert Path(path).exists()
+    (judges,) = [step for step in steps if "BASE" in step.get("env", ())]
+    assert expanded(judges["run"], BASE="HEAD^")[-1] == "--since=HEAD^"
+    assert given["actions/checkout"]["fetch-depth"] == 2
+    (uploads,) = [step for step in steps if "upload-sarif" in step.get("uses", "")]
+    assert "!github.event.repository.private" in uploads["if"]
     restored, kept = given["actions/cache/restore"], given["actions/cache/save"]
     assert restored["path"] == kept["path"] == job["env"]["QUORATE_CACHE"]
     assert restored["key"] == kept["key"]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from dataclasses import replace
 from random import Random
 from typing import Any
 
@@ -19,7 +20,10 @@ from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.schedule import ScheduledFault
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
 from quorate.reports import histories, timeline
+from quorate.reports.counterexample import run_of_nodes
 from quorate.reports.html import render
 from quorate.tests.api.test_figures import STALE_READ, climbed
 from quorate.tests.checkers.code.histories.generated import history
@@ -28,6 +32,7 @@ from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.chromium import CHROMIUM, launched
 from quorate.tests.reports.pages import commit, contents, lock
+from quorate.traces import Trace, TraceMeta
 
 pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: `make browser` installs it")
 
@@ -111,6 +116,18 @@ def test_the_stepper_steps(page: Any, address: str) -> None:
     page.keyboard.press("End")
     page.keyboard.press("ArrowRight")  # there is no further one
     assert shown(page).startswith("6 ")
+
+
+def test_a_step_shows_an_appended_element_and_the_state_the_list(page: Any, tmp_path) -> None:
+    states = (((7,),), ((7, 8),), ((7, 8, 9),))
+    trace = Trace(("log",), states, (Label("add", Kind.INTERNAL),) * 2, TraceMeta("any"))
+    protocol = commit()
+    case = replace(protocol.cases[0], shown=run_of_nodes(trace, ["system"], None))
+    file = tmp_path / "report.html"
+    file.write_text(render(contents(replace(protocol, cases=(case,)))), encoding="utf-8")
+    page.goto(f"{file.as_uri()}{STEP}2")
+    assert page.locator(".written p:visible").all_inner_texts() == ["log[1] 8", "log[2] 9"]
+    assert page.locator(".variables td").all_inner_texts() == ["[7, 8, 9]"]
 
 
 def test_a_violation_opens_with_the_values_that_cause_it(page: Any, address: str) -> None:

@@ -1,0 +1,138 @@
+"""Checks earlier claims on today's steps, within today's bounds or the earlier ones."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ....checkers.errors import SpecProblem
+from ....checkers.result import Violation
+from ....language.base.diagnostics import SpecErrors
+from ....reports.contents import OldClaimResult, OldClaimVerdict
+from ....reports.counterexample import counterexample
+from ....support.errors import UsageError
+from ....support.limits import Deadline, LimitReached
+from ....support.omissions import OmissionKind
+from ....support.results import Status
+from ....traces.trace import Setting
+from ...catalog.configuration import CiConfiguration
+from ...catalog.manifest import DEADLOCK
+from ...catalog.registry import Model
+from ...catalog.settings import CheckSettings, CliOverrides
+from ...running.check import run
+from ...running.engines import CheckLimits
+from ...running.results import CheckReport
+from ...running.saving import in_memory
+from .definitions import readable
+from .transplanting import Transplanter
+
+_VACUOUS = (OmissionKind.EMPTY_CLAIM, OmissionKind.UNKNOWN_FAIR_RUN)
+
+
+@dataclass(frozen=True)
+class TrialBounds:
+    """The bounds of a search, and their `title` in a sentence."""
+
+    title: str
+    parameters: tuple[tuple[str, Setting], ...]
+    symmetry: bool | None
+    has_old_constraints: bool = False
+
+
+def undecided(reason: object) -> OldClaimResult:
+    """The result of a claim that could not be checked."""
+    return OldClaimResult(
+        OldClaimVerdict.UNDECIDED, reason=readable(str(reason)).partition("\n")[0]
+    )
+
+
+@dataclass
+class ClaimTrials:
+    """Searches in today's `model`, which has these `constraints`.
+
+    Their traces are not kept as files, since a replay would judge them by today's claims.
+    """
+
+    model: Model
+    constraints: Sequence[str]
+    transplanter: Transplanter
+    configuration: CiConfiguration
+    deadline: Deadline
+    folder: Path
+
+    def check(
+        self, names: Sequence[str], bounds: TrialBounds, *, are_old: bool
+    ) -> Mapping[str, OldClaimResult]:
+        """The result of each claim: of some of today's, or of a single old one."""
+        found: dict[str, OldClaimResult] = {}
+        try:
+            model = self.transplanter.with_claim(self.model, *names) if are_old else self.model
+            if bounds.has_old_constraints:
+                model = self.transplanter.with_constraints(model, self.constraints)
+            # A search ends at its first violation.
+            while left := [name for name in names if name not in found]:
+                found |= _results(self._search(model, left, bounds), left)
+        except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
+            reason = error.diagnostics[0].message if isinstance(error, SpecErrors) else error
+            found = dict.fromkeys(names, undecided(reason)) | found
+        return {name: replace(result, where=bounds.title) for name, result in found.items()}
+
+    def _search(self, model: Model, names: Sequence[str], bounds: TrialBounds) -> CheckReport:
+        if self.deadline.is_over:
+            raise UsageError("`total_time` is used up")
+        settings = CheckSettings(
+            parameters=dict(bounds.parameters),
+            flaws=(),
+            properties=tuple(name for name in names if name != DEADLOCK),
+            deadlock=DEADLOCK in names,
+            symmetry=bounds.symmetry,
+            entry=None,
+            given=CliOverrides({}, (), ()),
+        )
+        seconds = min(self.configuration.time_limit or math.inf, self.deadline.remaining)
+        limits = CheckLimits(
+            max_states=self.configuration.max_states,
+            time_limit=None if seconds == math.inf else seconds,
+        )
+        return run(model, settings, limits=limits, trace_dir=self.folder, quiet=True)
+
+
+def _results(report: CheckReport, names: Sequence[str]) -> dict[str, OldClaimResult]:
+    """The claims that a search shows to fail or, if there are none, the results of all."""
+    result = report.result
+    failed = {
+        violation.property: _failure(report, violation)
+        for violation in result.violations
+        if violation.property in names
+    }
+    if failed:
+        return failed
+    reason = "; ".join(violation.message for violation in result.violations) or result.reason
+    vacuous = [str(omission) for omission in report.omissions if omission.kind in _VACUOUS]
+    holds = undecided(vacuous[0]) if vacuous else OldClaimResult(OldClaimVerdict.HOLDS)
+    return {
+        name: holds
+        if result.properties.get(name, result.verdict).status is Status.HOLDS
+        else undecided(reason)
+        for name in names
+    }
+
+
+def _failure(report: CheckReport, violation: Violation) -> OldClaimResult:
+    if violation.kind == "bounds":  # The claim has raised an exception.
+        return undecided(violation.message)
+    if violation.trace is None:
+        return OldClaimResult(OldClaimVerdict.FAILS)
+    instance = report.instance
+    trace = replace(violation.trace, meta=replace(violation.trace.meta, command=""))
+    shown = counterexample(
+        trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
+    )
+    return OldClaimResult(
+        OldClaimVerdict.FAILS,
+        shown=shown,
+        document=in_memory(trace, instance),
+        roles=trace.meta.roles,
+    )
