@@ -127,7 +127,7 @@ def test_a_step_shows_an_appended_element_and_the_state_the_list(page: Any, tmp_
     file.write_text(render(contents(replace(protocol, cases=(case,)))), encoding="utf-8")
     page.goto(f"{file.as_uri()}{STEP}2")
     assert page.locator(".written p:visible").all_inner_texts() == ["log[1] 8", "log[2] 9"]
-    assert page.locator(".variables td").all_inner_texts() == ["[7, 8, 9]"]
+    assert page.locator(".variables td.changed").all_inner_texts() == ["[7, 8, 9]"]
 
 
 def test_a_violation_opens_with_the_values_that_cause_it(page: Any, address: str) -> None:
