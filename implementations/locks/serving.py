@@ -18,8 +18,10 @@ from ...runtime.contract import Inspect, Start
 from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore
 from ...runtime.node.node import NodeRuntime
+from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
 from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
-from ...runtime.node.service import NodeService, route
+from ...runtime.node.service import route
+from ..raft.serving import progress_of
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer
 from .options import MAX_LOCKS
@@ -43,7 +45,7 @@ class _FileBody(msgspec.Struct, forbid_unknown_fields=True):
     data: str
 
 
-class LockService(NodeService):
+class LockService(MajorityService):
     """A grant comes with a token, by which the file server refuses earlier holders."""
 
     settings_type = _LockSettings
@@ -59,6 +61,7 @@ class LockService(NodeService):
         options["max_locks"] = node.settings.max_locks
         self._replica = node.host(LoggingReplica, options=options)
         self._replica.describe = self._replica.timed(self._replica.core.describe)
+        node.on_forgetful_peer = self._replica.core.raft.forget_progress
         if node.name == node.founders[0]:
             files = node.host(FileServer, part="files", options={})
             files.describe = lambda event, _: at_file_server(files.core, event)
@@ -73,6 +76,16 @@ class LockService(NodeService):
     def is_ready(self) -> bool:
         """True if the cell has a leader."""
         return self._replica.core.raft.leader is not None
+
+    def progress(self, wanted: LogPosition | None) -> MemberProgress:
+        """See `MajorityService`."""
+        return progress_of(self._replica.core.raft)
+
+    def remedy(self) -> str:
+        """See `NodeService`."""
+        if "files" not in self.node.cores:
+            return super().remedy()
+        return f"{super().remedy()}. That keeps the locks, but the files have no other copy"
 
     def tick(self) -> None:
         """Stop the clients of sessions that were not used for a lease."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from base64 import b64encode
 from collections.abc import Collection, Hashable, Iterable
 from dataclasses import replace
 from typing import ClassVar
@@ -10,6 +11,7 @@ from ...runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import TextKeyValue
 from ...runtime.node.node import NodeRuntime
+from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
 from .effects import Execute, Repeated, Restore
 from .events import Checkpoint, PaxosTimer, Submit
 from .messages import Command, Snapshot
@@ -35,7 +37,7 @@ class _ServedReplica(PaxosReplica):
             yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
 
 
-class PaxosStore(TextKeyValue):
+class PaxosStore(TextKeyValue, MajorityService):
     """Each batch of writes or reads takes one slot."""
 
     texts: ClassVar = {Command: "operation", Snapshot: "state"}
@@ -63,6 +65,27 @@ class PaxosStore(TextKeyValue):
             return
         slot = leadership.next_slot + len(self.core.waiting)
         self.hosted.call(Submit(Command(self.node.name, slot, command)), done)
+
+    def progress(self, wanted: LogPosition | None) -> MemberProgress:
+        """See `MajorityService`.
+
+        A promise reports votes and the checkpoint, but not the values that a replica has only
+        learnt. So only a checkpoint makes up for the votes that another replica has forgotten.
+        """
+        ledger = self.core.ledger
+        leadership = self.core.leadership
+        if wanted is not None:
+            if (ledger.discarded,) < wanted <= (ledger.executed,):
+                state = b64encode(self.store.snapshot()).decode()
+                self.hosted.handle(Checkpoint(ledger.executed, state))
+            self.confirm(lambda _: None)  # A follower that missed phase 1 promises by voting.
+        return MemberProgress(
+            members=frozenset(self.core.acceptors),
+            leader=self.leader,
+            term=str(ledger.max_bal),
+            proposed=(leadership.next_slot - 1 if leadership else 0,),
+            held=(ledger.discarded,),
+        )
 
     def _on_effect(self, effect: object) -> None:
         if isinstance(effect, Execute):

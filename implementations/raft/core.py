@@ -15,7 +15,7 @@ from .messages import Command, Entry, Message, Snapshot
 from .options import RaftOptions
 from .records import Record
 from .rules import RaftRules
-from .server import RaftRole
+from .server import FollowerProgress, RaftRole
 
 _MEMBERS, _LEARNER = "members", "learner"
 
@@ -74,6 +74,14 @@ class RaftCore(contract.BaseCore[Effect]):
         log, that would stop the server at every start.
         """
         self._server.check_payload = check
+
+    def forget_progress(self, peer: str) -> None:
+        """Have a leader find out anew what a follower has, since that may have lost entries.
+
+        Without this, a leader never sends an entry again that the follower has acknowledged.
+        """
+        if peer in self._server.progress:
+            self._server.progress[peer] = FollowerProgress(self.last_index + 1)
 
     def duration(self, timer: contract.SetTimer[Any]) -> tuple[int, int]:
         """The times that `RaftTimer` asks for, from `RaftOptions.election_timeout`."""

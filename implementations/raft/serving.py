@@ -15,6 +15,7 @@ from ...runtime.node.config import ConfigError, HostPort
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import KeyValue, StoreSettings
 from ...runtime.node.node import NodeRuntime
+from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
 from ...runtime.node.request import HttpError, HttpRequest
 from ...runtime.node.service import route
 from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation, check
@@ -64,7 +65,18 @@ class _MemberBody(msgspec.Struct, forbid_unknown_fields=True):
     address: str
 
 
-class RaftStore(KeyValue):
+def progress_of(core: RaftCore) -> MemberProgress:
+    """A server's answer to a node that rejoins."""
+    return MemberProgress(
+        members=frozenset(core.configuration.members),
+        leader=core.leader,
+        term=str(core.current_term),
+        proposed=(core.last_index,),
+        held=(core.commit_index,),
+    )
+
+
+class RaftStore(KeyValue, MajorityService):
     """Each batch of writes is one entry, and each batch of reads one ReadIndex."""
 
     settings_type = RaftSettings
@@ -84,6 +96,7 @@ class RaftStore(KeyValue):
             raise ConfigError(f"the largest requests need max_message_bytes of {needed}")
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
+        node.on_forgetful_peer = self.core.forget_progress
         self.core.check_payloads(lambda one: check(one.data, is_snapshot=type(one) is not Command))
         self.hosted.describe = RaftStepLogger(self.core)
         if isinstance(self.settings, RaftSettings) and self.settings.thrifty:
@@ -116,6 +129,17 @@ class RaftStore(KeyValue):
     def confirm(self, done: Done) -> None:
         """See `KeyValue`."""
         self.hosted.call(events.ReadRequest(next(self._numbers)), done)
+
+    def progress(self, wanted: LogPosition | None) -> MemberProgress:
+        """See `MajorityService`."""
+        return progress_of(self.core)
+
+    def remedy(self) -> str:
+        """See `NodeService`."""
+        return (
+            f"{super().remedy()}. If the members have changed since the folder was written, send "
+            f"DELETE /members/{self.node.name} to another node, and add a node with a new name"
+        )
 
     def _on_effect(self, effect: object) -> None:
         if isinstance(effect, Apply):

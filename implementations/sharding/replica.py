@@ -59,6 +59,11 @@ class ShardReplica:
         """True if this node is the primary in its own view, and has taken over."""
         return self.primary == self.name and self.copy.last.epoch == self.epoch
 
+    @property
+    def is_taking_over(self) -> bool:
+        """True if this node is the primary, and some holder may not have the arc yet."""
+        return self.primary == self.name and not self._is_transferred()
+
     def enter(self, view: View) -> bool:
         """Take the next view. Returns True if it begins an epoch."""
         if view.holders(self.arc) == self.holders[self.epoch]:

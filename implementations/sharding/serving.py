@@ -15,8 +15,9 @@ from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore, Line
 from ...runtime.node.json_values import exact_json
 from ...runtime.node.node import NodeRuntime
+from ...runtime.node.rejoining import NotYetError, RejoiningService
 from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
-from ...runtime.node.service import NodeService, route
+from ...runtime.node.service import route
 from .directory import ShardDirectory
 from .ring import Ring
 from .store import StoreNode
@@ -40,7 +41,19 @@ class _PutBody(msgspec.Struct, forbid_unknown_fields=True):
     value: msgspec.Raw
 
 
-class ShardedStore(NodeService):
+class _RingQuestion(msgspec.Struct):
+    """A rejoining node's question. It may ask the keeper of the directory for a change."""
+
+    add: frozenset[str] = frozenset()
+    remove: frozenset[str] = frozenset()
+
+
+class _RingProgress(msgspec.Struct):
+    views: list[bytes]
+    taken_over: int  # the version for which all its arcs have reached their holders, or -1
+
+
+class ShardedStore(RejoiningService):
     """A key is served by the primary of its arc, and needs all holders of that arc."""
 
     settings_type = _ShardingSettings
@@ -70,7 +83,7 @@ class ShardedStore(NodeService):
 
     def tick(self) -> None:
         """Publish the first ring."""
-        if self._directory and not self._directory.core.views:
+        if self._directory and not self._directory.core.views and not self.node.idle:
             self._directory.handle(Publish(self._ring({*self.node.founders}, None)))
 
     @route("GET", "/kv/{*}")
@@ -112,18 +125,95 @@ class ShardedStore(NodeService):
         return self._directory
 
     async def _publish(self, directory: HostedCore[ShardDirectory], members: set[str]) -> object:
+        self._change_ring(directory, members)
+        return await directory.ask(Inspect())
+
+    def _change_ring(self, directory: HostedCore[ShardDirectory], members: set[str]) -> None:
         last = directory.core.views[-1].ring
         if not members:
             raise HttpError(409, "the last node cannot leave")
         if members != last.shares().keys():
-            await directory.ask(Publish(self._ring(members, last)))
-        return await directory.ask(Inspect())
+            directory.handle(Publish(self._ring(members, last)))
 
     def _ring(self, members: set[str], last: Ring | None) -> Ring:
         sizes, flaws = self._settings, self.node.config.flaws
         arcs, copies = (len(last.arcs), last.copies) if last else (sizes.arcs, sizes.copies)
         tokens = TokenPlacement.hashed(members, arcs=arcs, copies=copies, flaws=flaws)
         return tokens.ring(members, last.version + 1 if last else 0)
+
+    # Rejoining
+
+    async def rejoin(self) -> None:
+        """Leave the ring, wait until the others have taken over, and join it again."""
+        node = self.node
+        views = await self.retry(self._latest_views)
+        if (node.name,) in views[-1].ring.arcs:
+            raise ConfigError(f"{node.name} had the only copy of some keys: restore all nodes")
+        if self._directory:
+            node.start_core("directory")
+            for view in views[len(self._directory.core.views) :]:
+                self._directory.handle(Publish(view.ring))
+        itself = frozenset({node.name})
+        without = await self.retry(lambda: self._changed_ring(_RingQuestion(remove=itself)))
+        await self.retry(lambda: self._require_taken_over(without))
+        node.take_part()
+        whole = await self.retry(lambda: self._changed_ring(_RingQuestion(add=itself)))
+        await self.retry(lambda: self._require_taken_over(whole))
+
+    def remedy(self) -> str:
+        """See `NodeService`."""
+        if self._settings.copies == 1:
+            return "restore all nodes from one backup, since its keys have no other copy"
+        return super().remedy()
+
+    def answer_rejoining(self, request: HttpRequest) -> object:
+        """See `RejoiningService`."""
+        return self._ring_progress(request.read(_RingQuestion))
+
+    def _ring_progress(self, question: _RingQuestion) -> _RingProgress:
+        store = self._store.core
+        views = store.views
+        if self._directory:
+            directory = self._authority()
+            members = {*directory.core.report()["nodes"], *question.add} - question.remove
+            self._change_ring(directory, members)
+            views = directory.core.views
+        is_busy = any(replica.is_taking_over for replica in store.replicas)
+        encoded = [StoreNode.interface.codec.encode(view) for view in views]
+        return _RingProgress(encoded, -1 if is_busy else len(store.views) - 1)
+
+    async def _latest_views(self) -> list[View]:
+        """All views that any peer has seen. Only a peer that has left the ring may be absent."""
+        encoded: list[bytes] = []
+        absent = set(self.node.config.peers)
+        for peer in filter(self.node.peers.is_up, self.node.config.peers):
+            if said := await self.ask_peer(peer, _RingQuestion(), _RingProgress):
+                encoded = max(encoded, said.views, key=len)
+                absent.remove(peer)
+        views = [StoreNode.interface.codec.decode(data) for data in encoded]
+        if not views:
+            raise NotYetError("no other node has shown it the ring")
+        former = {name for view in views for name in view.ring.shares()}
+        former -= views[-1].ring.shares().keys()
+        if self._directory and absent - former:
+            raise NotYetError(f"{min(absent - former)} may know a later ring, and does not answer")
+        return views
+
+    async def _changed_ring(self, change: _RingQuestion) -> Ring:
+        if self._directory:
+            said = self._ring_progress(change)
+        elif not (said := await self.ask_peer(self._keeper, change, _RingProgress)):
+            raise NotYetError(f"{self._keeper} has to rejoin first")
+        view: View = StoreNode.interface.codec.decode(said.views[-1])
+        return view.ring
+
+    async def _require_taken_over(self, ring: Ring) -> None:
+        for name in ring.shares():
+            said = await self.ask_peer(name, _RingQuestion(), _RingProgress)
+            if not said or said.taken_over < ring.version:
+                raise NotYetError(f"{name} has not taken over its keys yet")
+
+    # The event log
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:
         """A line for each arc that an event concerns. Keys and values appear as checksums."""

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import astuple, replace
 from typing import ClassVar
 
 from ...runtime.node.config import ConfigError
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import TextKeyValue
 from ...runtime.node.node import NodeRuntime
+from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+from .disk import last_zxid
 from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, ZabTimer
 from .messages import Snapshot, Transaction
 from .replica import ZabPhase
@@ -23,7 +25,7 @@ class _ServedZab(ZabServer):
     )
 
 
-class ZabStore(TextKeyValue):
+class ZabStore(TextKeyValue, MajorityService):
     """Each batch of writes or reads is one transaction."""
 
     texts: ClassVar = {Transaction: "value", Snapshot: "state"}
@@ -45,6 +47,16 @@ class ZabStore(TextKeyValue):
     def propose_text(self, command: str, done: Done) -> None:
         """See `TextKeyValue`."""
         self.hosted.call(Broadcast(command), done)
+
+    def progress(self, wanted: LogPosition | None) -> MemberProgress:
+        """See `MajorityService`."""
+        return MemberProgress(
+            members=frozenset(self.node.founders),
+            leader=self.leader,
+            term=str(self.replica.disk.accepted_epoch),
+            proposed=astuple(last_zxid(self.replica.memory)),
+            held=astuple(min(last_zxid(self.replica.disk.history), self.replica.applied)),
+        )
 
     def _on_effect(self, effect: object) -> None:
         match effect:

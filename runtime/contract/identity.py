@@ -25,6 +25,13 @@ class ClusterIdentity:
     """The id of each founder's first folder."""
 
 
+class WriteMark(NamedTuple):
+    """A write to a folder: the random id of the run that made it, and its number in the folder."""
+
+    run: int
+    writes: int
+
+
 @dataclass(frozen=True)
 class PeerGreeting:
     """A node's account of itself, at the start of a stream and whenever it has learnt more."""
@@ -37,6 +44,8 @@ class PeerGreeting:
     is_new: bool = True
     """True if the sender has not yet met a node of a cluster."""
     may_lose_data: bool = False
+    your_mark: WriteMark | None = None
+    """The last write to `your_folder` that the sender has heard of."""
 
 
 class PeerObjection(NamedTuple):
@@ -83,7 +92,8 @@ class NodeIdentity:
             text = f"{mine.node} and {theirs.node} belong to different clusters"
             return PeerObjection(text, is_foreign=True)
         for one, witness in ((theirs, mine), (mine, theirs)):
-            is_other = one.node in differing or witness.your_folder not in ("", one.folder)
+            known = witness.your_folder
+            is_other = known != one.folder if known else one.node in differing
             if is_other and not one.may_lose_data:
                 return replaced_folder(one.node, witness.node)
         return None

@@ -63,7 +63,7 @@ class NodeSettings:
 
     cluster: str = ""  # nodes talk only to those with the same name here
     join: bool = False  # the node is no founder of the cluster, and waits to be added
-    lost_data: bool = False  # peers are to take the node back although its folder is new
+    lost_data: bool = False  # peers are to take the node back although its folder is new or old
     request_seconds: float = 5.0  # to receive a request, and again to answer it
     idle_seconds: float = 60.0
     max_request_bytes: int = 256 << 10
@@ -72,6 +72,7 @@ class NodeSettings:
     max_message_bytes: int = 16 << 20
     max_queue_bytes: int = 32 << 20  # waiting for one peer
     max_event_bytes: int = 64 << 20
+    rejoin: bool = False  # with a new or old folder, the node comes back once that is safe
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from ..contract.identity import ClusterIdentity, NodeIdentity
 from ..storage import FileLog, SqliteLog
 from ..storage.file import make_folder
 from .config import ConfigError
+from .marks import FolderHistory, PeerMarks
 
 _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"
@@ -52,6 +53,8 @@ class DataFolder:
             if found[name] != value:
                 self.log.close()
                 raise ConfigError(f"{folder} belongs to the {name} {found[name]}, not {value}")
+        self.history = FolderHistory(self.log, entries)
+        self.peer_marks = PeerMarks(folder / "marks")
         if not stored:
             self._adopt(folder / "log.sqlite")
             self.log.append(_IDENTITY, json.dumps(found).encode(), forced=False)

@@ -103,6 +103,7 @@ class CoreDriver:
         self.events.write(log.writes + forces)
         if forces:
             log.force()
+            self.disk.history.note_write()
             self._metrics.syncs.observe(monotonic() - began)
         for carry_out, effect in group:
             carry_out(effect)
@@ -114,6 +115,7 @@ class CoreDriver:
         """Release the files. Records that were never forced are dropped, as in a crash."""
         self.disk.log.abandon()
         self.events.close()
+        self.disk.peer_marks.close()
 
 
 class HostedCore(Generic[C]):

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 import msgspec
 
-from ..contract.identity import ClusterIdentity, NodeIdentity, PeerGreeting
+from ..contract.identity import ClusterIdentity, NodeIdentity, PeerGreeting, WriteMark
 
 KEY = "greeting-bin"
 MOST_BYTES = 64 << 10
@@ -17,9 +18,9 @@ ANSWERS_HERE = b"here"
 _DECODER = msgspec.json.Decoder(PeerGreeting)
 
 
-def encoded(me: NodeIdentity, to: str) -> bytes:
-    """The greeting for a peer."""
-    return msgspec.json.encode(me.greeting(to))
+def encoded(me: NodeIdentity, to: str, mark: WriteMark | None = None) -> bytes:
+    """The greeting for a peer, with the last mark that it has sent."""
+    return msgspec.json.encode(replace(me.greeting(to), your_mark=mark))
 
 
 def decoded(data: bytes, sender: str) -> PeerGreeting:
@@ -33,13 +34,15 @@ def decoded(data: bytes, sender: str) -> PeerGreeting:
     return greeting
 
 
-def metadata(me: NodeIdentity, to: str) -> list[tuple[str, str | bytes]]:
+def metadata(
+    me: NodeIdentity, to: str, mark: WriteMark | None = None
+) -> list[tuple[str, str | bytes]]:
     """The greeting of the node that dials, and its parts that earlier releases read."""
     mine = me.greeting(to)
     return [
         ("from", me.node),
         ("to", to),
-        (KEY, encoded(me, to)),
+        (KEY, encoded(me, to, mark)),
         ("founders-bin", ", ".join(mine.cluster.founders * me.same_founders).encode()),
         ("from-folder-bin", mine.folder.encode("latin-1")),
         ("to-folder-bin", mine.your_folder.encode("latin-1")),
@@ -60,9 +63,9 @@ def from_metadata(me: NodeIdentity, said: Mapping[str, Any]) -> PeerGreeting:
     return PeerGreeting(said["from"], folder, cluster, yours, not founders, may_lose_data)
 
 
-def answer(me: NodeIdentity, said: Mapping[str, Any]) -> bytes:
+def answer(me: NodeIdentity, said: Mapping[str, Any], mark: WriteMark | None = None) -> bytes:
     """The greeting of the node that was dialled, in the form that the other can read."""
-    return encoded(me, said["from"]) if KEY in said else me.folder.encode()
+    return encoded(me, said["from"], mark) if KEY in said else me.folder.encode()
 
 
 def from_answer(me: NodeIdentity, data: bytes, sender: str) -> PeerGreeting:

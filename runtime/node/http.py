@@ -20,6 +20,7 @@ from .config import ConfigError, HostPort, NodeSettings, TlsFiles
 from .http_head import RequestHead, unparsed
 from .metrics import NodeMetrics
 from .request import HttpError, HttpRequest, error_body
+from .tls import tls_context
 
 _MAX_HEAD = 16 << 10
 _MAX_PIPELINED = 128
@@ -40,6 +41,7 @@ class HttpServer:
         self.settings = settings
         self.metrics = metrics
         self.dispatch = dispatch
+        self.on_failed_handshake: Callable[[str, ssl.SSLError], None] = lambda host, error: None
         self.connections: set[_HttpConnection] = set()
         self._loop = asyncio.get_running_loop()
         self._socket: socket.socket | None = None
@@ -47,7 +49,7 @@ class HttpServer:
 
     def bind(self, address: HostPort, tls: TlsFiles | None) -> None:
         """Take the address. Raises ConfigError."""
-        self._context = tls and _context(tls)
+        self._context = tls and tls_context(tls, is_server=True)
         self._socket = bound(address)
         self._socket.setblocking(False)
 
@@ -81,7 +83,7 @@ class HttpServer:
     def _accept(self, listening: socket.socket) -> None:
         # Accepting here, not in asyncio, counts a connection before its TLS handshake.
         try:
-            accepted, _ = listening.accept()
+            accepted, (host, *_) = listening.accept()
         except OSError as error:
             if not isinstance(error, BlockingIOError | ConnectionError):  # out of descriptors
                 self._evict()
@@ -91,7 +93,7 @@ class HttpServer:
                 if self._context is None:
                     accepted.send(_response(503, error_body("too many connections"), _CLOSE))
             return
-        self.connections.add(_HttpConnection(self, accepted, self._context))
+        self.connections.add(_HttpConnection(self, accepted, self._context, host))
 
     def _evict(self) -> bool:
         """Make room by dropping a connection that awaits no answer.
@@ -110,8 +112,9 @@ class _HttpConnection(asyncio.Protocol):
     """One client. Its requests are served one at a time, in order."""
 
     def __init__(
-        self, server: HttpServer, accepted: socket.socket, context: ssl.SSLContext | None
+        self, server: HttpServer, accepted: socket.socket, context: ssl.SSLContext | None, host: str
     ) -> None:
+        self._host = host
         self.request: HttpRequest | None = None
         self.deadline = monotonic() + server.settings.request_seconds
         self._server = server
@@ -130,8 +133,10 @@ class _HttpConnection(asyncio.Protocol):
         try:
             loop = asyncio.get_running_loop()
             await loop.connect_accepted_socket(lambda: self, accepted, ssl=context)
-        except OSError:
+        except OSError as error:
             self._server.connections.discard(self)
+            if isinstance(error, ssl.SSLError):
+                self._server.on_failed_handshake(self._host, error)
 
     @property
     def is_proven(self) -> bool:
@@ -337,14 +342,3 @@ def bound(address: HostPort) -> socket.socket:
     except OSError as error:
         reason = str(error.strerror).partition(" (")[0]
         raise ConfigError(f"cannot listen on {address}: {reason}") from None
-
-
-def _context(tls: TlsFiles) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.verify_mode = ssl.CERT_REQUIRED
-    try:
-        context.load_verify_locations(tls.authority)
-        context.load_cert_chain(tls.certificate, tls.key, password=b"")
-    except OSError as error:
-        raise ConfigError(f"cannot load {', '.join(map(str, tls))}: {error.strerror}") from None
-    return context

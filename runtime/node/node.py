@@ -17,7 +17,7 @@ from urllib.parse import parse_qsl, unquote
 
 import msgspec
 
-from ..contract import LocalError, ProtocolError
+from ..contract import LocalError, ProtocolError, Start
 from ..contract.errors import UnknownOptionError
 from ..contract.identity import NO_IDENTITY
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
@@ -34,6 +34,10 @@ _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
 _ANSWER = msgspec.msgpack.Decoder(tuple[int, Annotated[int, msgspec.Meta(ge=200, le=599)], bytes])
 _LATEST = 1 << 62  # A wrong time of a peer must leave room for this node's own.
 _QUIET = 10.0  # seconds before a warning is repeated
+
+REJOIN_PATH = "/peer/rejoin"
+"""The route on which a rejoining node questions its peers."""
+_ALWAYS_SERVED = "/", "/health", "/metrics", REJOIN_PATH
 
 Handler = Callable[..., Any]
 
@@ -57,13 +61,24 @@ class NodeRuntime:
         self.cores: dict[str, HostedCore[Any]] = {}
         self.metrics = NodeMetrics()
         self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
+        self.on_forgetful_peer: Callable[[str], None] = lambda peer: None
+        """Takes a peer that may come back with less than it has acknowledged."""
+        self.remedy: Callable[[], str] = str
+        self.idle: set[str] = set()
+        """The cores that wait for their start. Messages for them are dropped."""
+        self.absence = ""
+        """The answer for clients, while the node starts or rejoins."""
+        self._is_excused = settings.lost_data
         self.draining = False
         self.removal = ""
         """The answer for clients, once this node knows that it is a member no more."""
         protocol = config.protocol.rpartition(":")[2]
         founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
         identity = {"protocol": protocol, "node": self.name, "role": config.role}
-        disk = DataFolder(config.data, identity, founders, lost_data=settings.lost_data)
+        if settings.lost_data and settings.rejoin:
+            raise ConfigError("give either rejoin or lost_data, which does not wait for safety")
+        is_returning = settings.lost_data or settings.rejoin
+        disk = DataFolder(config.data, identity, founders, lost_data=is_returning)
         self.identity = disk.identity
         self.identity.may_lose_data = settings.lost_data
         self.identity.is_flawed = NO_IDENTITY in config.flaws
@@ -185,7 +200,61 @@ class NodeRuntime:
         self._warned = {one: at for one, at in self._warned.items() if now < at + _QUIET}
         if text not in self._warned and len(self._warned) < 20:
             self._warned[text] = now
-            sys.stderr.write(f"{self.name}: {ascii(text[:500])[1:-1]}\n")
+            self.say(text)
+
+    def say(self, text: str) -> None:
+        """See `MessageReceiver`."""
+        sys.stderr.write(f"{self.name}: {ascii(text[:500])[1:-1]}\n")
+
+    # A folder that lacks what the node has acknowledged
+
+    def bar(self, reason: str) -> bool:
+        """See `MessageReceiver`. The folder keeps the reason, since that peer may not stay up."""
+        if self._is_excused:
+            return False
+        self._store_bar(reason)
+        if self.settings.rejoin and self.idle:
+            self._is_excused = self.identity.may_lose_data = True
+            return False
+        self.fail(ConfigError(f"{self.config.data}: {reason}. {self.advice()}"))
+        return True
+
+    def advice(self) -> str:
+        """See `MessageReceiver`."""
+        return (
+            f"Check --data and --peer. If the latest folder of {self.name} is lost, "
+            f"{self.remedy()}. See 'A node that has lost its data' in the manual"
+        )
+
+    def problem(self) -> str:
+        """The reason to serve no client, if the node may lack what it has acknowledged."""
+        if (self.absence or not self.identity.met) and (suspicion := self.peers.suspicion()):
+            return f"{suspicion}. {self.advice()}"
+        return self.absence
+
+    def start_core(self, part: str) -> None:
+        """Start a core, if it is idle."""
+        if part in self.idle:
+            self.idle.remove(part)
+            self.cores[part].step(Start())
+
+    def take_part(self) -> None:
+        """Lift the folder's bar, if it has one, and start the idle cores."""
+        self._store_bar("")
+        for part in list(self.cores):
+            self.start_core(part)
+        self.driver.commit()
+
+    def peer_may_have_forgotten(self, peer: str) -> None:
+        """See `MessageReceiver`."""
+        self.driver.guarded(self.on_forgetful_peer, peer)
+
+    def _store_bar(self, reason: str) -> None:
+        disk = self.driver.disk
+        if reason != disk.history.bar and not self.driver.ended.done():
+            disk.history.set_bar(reason)
+            disk.must_force = True
+            self.driver.guarded(self.driver.commit)
 
     # Requests
 
@@ -195,6 +264,9 @@ class NodeRuntime:
             handler, arguments = self._find(request)
             if self.draining:
                 raise HttpError(503, "the node is shutting down")
+            problem = self.problem()
+            if problem and request.path.partition("?")[0] not in _ALWAYS_SERVED:
+                raise HttpError(503, problem)
             is_full = len(self.open_requests) >= self.settings.max_requests
             if is_full and request.path not in ("/health", "/metrics"):
                 raise HttpError(503, "too many requests are waiting")
@@ -289,6 +361,8 @@ class NodeRuntime:
             self.driver.guarded(self._receive, sender, *item)
 
     def _receive(self, sender: str, source: str, part: str, data: bytes) -> None:
+        if part in self.idle:
+            return
         try:
             if part in self.cores:
                 self.cores[part].receive(f"{sender}/{source}" if source else sender, data)

@@ -5,7 +5,8 @@ that joined while it was down, does it answer on the peer's stream. A stream del
 without gaps or copies. Messages are dropped while there is none, and a full queue ends it.
 
 Both ends of a new stream greet each other, and a writer greets again before its next message once
-it knows more of its cluster. `contract/identity.py` says whom a node accepts.
+it knows more of its cluster. `contract/identity.py` says whom a node accepts. No frame travels
+until the peers had their chance to say that the node has forgotten something: see `marks.py`.
 """
 
 from __future__ import annotations
@@ -21,16 +22,26 @@ from typing import Any, Protocol
 import grpc
 import msgspec
 
-from ..contract.identity import ClusterIdentity, PeerGreeting, PeerObjection, replaced_folder
+from ..contract.identity import (
+    ClusterIdentity,
+    PeerGreeting,
+    PeerObjection,
+    WriteMark,
+    replaced_folder,
+)
 from . import greetings
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .http import bound
+from .marks import decode_mark, encode_mark
 from .metrics import NodeMetrics
+from .tls import PEER_NAME, FailedHandshakes, HandshakeProbe
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
 _GREETING = "_greeting"  # in place of a core; earlier releases pass such a name over
-_PEER = b"quorate-peer"  # a second name in each node's certificate, which clients' must not have
+_MARK = "_mark"  # likewise, as the first item of a frame
+_PROBE_SECONDS = 2.0  # between two searches for the reason why dials fail
+_UNCERTIFIED = "refused", "certificate"  # in the trailers, so that the caller looks at its own
 _MAX_STREAMS = 256
 _MAX_CLAIMS = 16
 _OTHER_GROUP = "its protocol or its setting `cluster` differs"
@@ -57,6 +68,18 @@ class MessageReceiver(Protocol):
     def warn(self, text: str) -> None:
         """Tell the operator."""
 
+    def say(self, text: str) -> None:
+        """Tell the operator, however much else was said."""
+
+    def bar(self, reason: str) -> bool:
+        """Learn that the folder lacks what a peer was told. True if that ends the node."""
+
+    def advice(self) -> str:
+        """The way back for a node that has lost its data."""
+
+    def peer_may_have_forgotten(self, peer: str) -> None:
+        """Learn that a peer may lack what it has acknowledged."""
+
     def store_identity(self) -> bool:
         """Make the node's identity durable. False if that has failed."""
 
@@ -80,8 +103,12 @@ class _PeerLink:
         self.fresh = True  # Before its first stream, a peer is probably still starting.
         self.up = False
         self.tried = False  # A dial has ended, for whatever reason.
+        self.was_asked = False  # A dial has ended or was answered.
         self.told: ClusterIdentity | None = None  # in the writer's last greeting
         self.refusal: PeerObjection | None = None  # at the last dial
+        self.marked: WriteMark | None = None  # the last that the writer has sent
+        self.probe: asyncio.Task[None] | None = None
+        self.tls_failure: str | None = None  # at the last probe
 
 
 class PeerStreams:
@@ -104,11 +131,17 @@ class PeerStreams:
         self._node = node
         self._group = group.encode()
         self._me, self._founders = disk.identity, disk.founders
+        self._history = disk.history
+        self._marks = disk.peer_marks
+        self._is_open = asyncio.Event()
+        self.handshakes = FailedHandshakes(node.say)
         self._links: dict[str, _PeerLink] = {}
         self._claims: dict[str, float] = {}  # when each node of another cluster last dialled
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
-        patience = int(max(config.timeout * 4, 2) * 1000)
+        self._probe = HandshakeProbe(config.name, config.tls)
+        self._patience = max(config.timeout * 4, 2)
+        patience = int(self._patience * 1000)
         largest = max(settings.max_message_bytes, greetings.MOST_BYTES)
         self._options: list[tuple[str, Any]] = [
             ("grpc.max_receive_message_length", largest + 2 * _OVERHEAD),
@@ -163,6 +196,33 @@ class PeerStreams:
         """Accept streams."""
         assert self._server is not None
         await self._server.start()
+        if not self._config.peers and (defect := self._probe.own_defect()):
+            self.handshakes.note_caller("itself", defect)  # It has nobody to probe.
+
+    async def greet_all(self) -> None:
+        """Wait until each peer has answered or failed to, but not long for one that is silent."""
+        if self._me.may_lose_data and not self._me.met:
+            return
+        deadline = monotonic() + min(max(2 * self._config.timeout, 0.5), 5)
+        while monotonic() < deadline:
+            if all(link.was_asked or not link.address for link in self._links.values()):
+                return
+            await asyncio.sleep(0.005)
+
+    def suspicion(self) -> str:
+        """The objection of a peer that knows this node with another folder, if there is one."""
+        refusals = filter(None, (link.refusal for link in self._links.values()))
+        return next((found.text for found in refusals if found.replaced == self._me.node), "")
+
+    def open(self) -> None:
+        """Let frames travel."""
+        self._is_open.set()
+
+    def share_marks(self) -> None:
+        """Sync the peers' marks, and send this node's also to peers that get no messages."""
+        self._marks.sync()
+        for link in self._links.values():
+            link.waiting.set()
 
     def dial(self, name: str, address: HostPort | None) -> None:
         """Keep a stream open to the peer at this address; with None, stop."""
@@ -170,6 +230,7 @@ class PeerStreams:
         if link.address != address:
             self._links[name] = link
             link.address, link.refusal = address, None
+            self._clear_tls_failure(link)
             if link.dialler is not None:
                 link.dialler.cancel()
             if link.writer is not None:  # Its stream says nothing about the new address.
@@ -197,8 +258,14 @@ class PeerStreams:
         return {name: one.up for name, one in self._links.items() if one.address or one.up}
 
     def refusals(self) -> dict[str, str]:
-        """The reason for each address at which the wrong node has answered."""
-        return {name: one.refusal.text for name, one in self._links.items() if one.refusal}
+        """The reason for each address at which the wrong node has answered, or TLS has failed."""
+        found = {}
+        for name, link in self._links.items():
+            if link.tls_failure:
+                found[name] = f"the TLS handshake failed: {link.tls_failure}"
+            elif link.refusal:
+                found[name] = link.refusal.text
+        return found
 
     def is_shut_out(self) -> bool:
         """True if the peers that refuse this node outnumber it and those that it talks to."""
@@ -224,6 +291,7 @@ class PeerStreams:
         """End all streams."""
         links = list(self._links.values())
         tasks = [task for one in links for task in (one.dialler, one.writer, one.reader) if task]
+        tasks += [link.probe for link in links if link.probe]
         while running := [task for task in tasks if task.cancel()]:  # gRPC may swallow one.
             await asyncio.wait(running, timeout=0.1)
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -236,33 +304,61 @@ class PeerStreams:
         pause, task = 0.01, asyncio.current_task()
         # A call that fails while it is being cancelled raises its own error instead.
         while task is not None and not task.cancelling():
-            # A new channel for each attempt, or gRPC's own backoff would add to ours.
-            async with self._channel(link.name, address) as channel:
-                if await self._use(link, channel):
-                    pause = 0.01
-                elif link.refusal is not None:
-                    self._refused(link, link.refusal)
-            link.tried = True
+            if await self._dial_once(link, address):
+                pause = 0.01
+            elif link.refusal is not None:
+                self._refused(link, link.refusal)
+            elif link.tried and (link.probe is None or link.probe.done()):
+                link.probe = asyncio.create_task(self._find_tls_failure(link, address))
+            link.tried = link.was_asked = True
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, self._config.timeout / 2)
 
-    def _channel(self, name: str, address: HostPort) -> grpc.aio.Channel:
+    async def _find_tls_failure(self, link: _PeerLink, address: HostPort) -> None:
+        link.tls_failure = await self._probe.reason(link.name, address, self._patience)
+        if link.tls_failure:
+            self.handshakes.note_peer(link.name, link.tls_failure)
+        if link.tls_failure or not self._pem:
+            await asyncio.sleep(_PROBE_SECONDS)
+
+    def _clear_tls_failure(self, link: _PeerLink) -> None:
+        if link.probe is not None:
+            link.probe.cancel()
+        link.tls_failure = None
+        self.handshakes.clear_peer(link.name)
+
+    async def _dial_once(self, link: _PeerLink, address: HostPort) -> bool:
+        """Use a new channel, or gRPC's own backoff would add to ours. True if it was accepted."""
+        trusted = None
+        if self._pem:
+            trusted = await self._probe.certificate(link.name, address, self._patience)
+            if trusted is None:
+                link.refusal = None
+                return False
+        async with self._channel(link.name, address, trusted) as channel:
+            return await self._use(link, channel)
+
+    def _channel(self, name: str, address: HostPort, trusted: bytes | None) -> grpc.aio.Channel:
         if not self._pem:
             return grpc.aio.insecure_channel(f"dns:///{address}", self._options)
-        authority, certificate, key = self._pem
-        credentials = grpc.ssl_channel_credentials(authority, key, certificate)
+        # gRPC checks only one name, so it gets a certificate with both in place of the authority.
+        _, certificate, key = self._pem
+        credentials = grpc.ssl_channel_credentials(trusted, key, certificate)
         options = [*self._options, ("grpc.ssl_target_name_override", name)]
         return grpc.aio.secure_channel(f"dns:///{address}", credentials, options)
 
     async def _use(self, link: _PeerLink, channel: grpc.aio.Channel) -> bool:
         """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
-        said = (*greetings.metadata(self._me, link.name), ("group-bin", self._group))
+        mine = greetings.metadata(self._me, link.name, self._mark_of(link.name))
+        said = (*mine, ("group-bin", self._group))
         call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=said)
         try:
             if (answer := await call.read()) is grpc.aio.EOF:
                 return False
         except grpc.aio.AioRpcError as error:
             link.refusal = None
+            if _UNCERTIFIED in tuple(error.trailing_metadata() or ()):
+                return False
             if error.code() is grpc.StatusCode.PERMISSION_DENIED:
                 # The first sentence is the reason. Earlier releases go on with harmful advice.
                 link.refusal = PeerObjection((error.details() or "").partition(". ")[0][:300])
@@ -274,6 +370,8 @@ class PeerStreams:
         if link.refusal is not None:
             return False
         link.answered = greeting != answer
+        link.was_asked = True
+        self._clear_tls_failure(link)
         await _first_of(self._start_writing(link, call.write), self._read(link, call.read))
         return True
 
@@ -283,11 +381,12 @@ class PeerStreams:
         The node stops only if it is a founder that has never met a peer, and so many founders
         refuse it that it cannot get a majority.
         """
+        self._clear_tls_failure(link)
         self._node.warn(f"cannot use {link.name} at {link.address}: {refusal.text}")
         me, links = self._me, filter(None, map(self._links.get, self._founders))
         against = sum(one.refusal is not None and one.refusal.replaced == me.node for one in links)
         if 2 * against >= len(self._founders) > 0 and not (me.met or me.may_lose_data):
-            advice = "Check --data and --peer, or see 'A node that has lost its data' in the manual"
+            advice = self._node.advice()
             if refusal.replaced == me.node:
                 self._node.fail(ConfigError(f"{self._config.data}: {refusal.text}. {advice}"))
 
@@ -296,7 +395,9 @@ class PeerStreams:
     async def _accept(self, _: object, context: Any) -> None:
         said = dict(context.invocation_metadata())
         name = said.get("from", "")
-        if reason := self._objection(name, said, context):
+        if self._pem and not _is_certified(name, context):
+            await self._refuse_uncertified(name[:64], context)
+        if reason := self._objection(name, said):
             if reason == _OTHER_GROUP:
                 self._note_claim(name)
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
@@ -319,7 +420,8 @@ class PeerStreams:
         self._note(link)
         try:
             here = link.address is None
-            await context.write(greetings.answer(self._me, said) + greetings.ANSWERS_HERE * here)
+            answer = greetings.answer(self._me, said, self._mark_of(name))
+            await context.write(answer + greetings.ANSWERS_HERE if here else answer)
             if not here:
                 await _first_of(reader)
             elif link.address is None:
@@ -332,6 +434,13 @@ class PeerStreams:
                 if link.address is None and self._links.get(name) is link:
                     del self._links[name]
 
+    async def _refuse_uncertified(self, name: str, context: Any) -> None:
+        defect = f"lacks its own DNS name or {PEER_NAME}"
+        if name not in self._links or not self._links[name].address:  # else a probe names it
+            self.handshakes.note_caller(name, f"its certificate {defect}")
+        reason = f"the certificate of {name} {defect}"
+        await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason, (_UNCERTIFIED,))
+
     def _may_yet_be_taken_back(self, name: str, said: dict[str, Any]) -> bool:
         """True if two empty nodes would found a cluster before this one has asked for its own."""
         me, others = self._me, (one for one in self._links.values() if one.name != name)
@@ -341,11 +450,9 @@ class PeerStreams:
             return greetings.from_metadata(me, said).is_new
         return False
 
-    def _objection(self, name: str, said: dict[str, Any], context: Any) -> str | None:
+    def _objection(self, name: str, said: dict[str, Any]) -> str | None:
         if said.get("to") != self._config.name or name in ("", self._config.name):
             return f"the node at this address is {self._config.name}"
-        if self._pem and not {name.encode(), _PEER} <= {*(context.peer_identities() or ())}:
-            return f"its certificate lacks one of the DNS names {name} and {_PEER.decode()}"
         return _OTHER_GROUP if said.get("group-bin") != self._group else None
 
     def _note_claim(self, name: str) -> None:
@@ -364,8 +471,13 @@ class PeerStreams:
             greeting = read(*given)
         except ValueError as error:
             return PeerObjection(f"a greeting cannot be read: {str(error)[:200]}")
-        if objection := self._me.objection(greeting):
+        objection = self._me.objection(greeting)
+        if (loss := self._loss_shown_by(greeting, objection)) and self._node.bar(loss):
+            return PeerObjection(loss)
+        if objection:
             return objection
+        if greeting.may_lose_data:
+            self._node.peer_may_have_forgotten(greeting.node)
         if self._me.accept(greeting):
             if not self._node.store_identity():
                 return PeerObjection(f"{self._me.node} is stopping")
@@ -373,13 +485,37 @@ class PeerStreams:
                 link.waiting.set()
         return None
 
+    def _loss_shown_by(self, greeting: PeerGreeting, objection: PeerObjection | None) -> str:
+        """The evidence that this node has forgotten something. Only its own cluster has any."""
+        me = self._me
+        if objection is not None:
+            shared = me.cluster.folders.items() & greeting.cluster.folders.items()
+            if shared and objection.replaced == me.node:
+                return f"{greeting.node} has met {me.node} with another data folder"
+            return ""
+        mark = greeting.your_mark
+        if mark is None or greeting.your_folder != me.folder or self._history.has(mark):
+            return ""
+        return f"the folder of {me.node} is an older copy: it lacks what {greeting.node} was told"
+
+    def _mark_of(self, peer: str) -> WriteMark | None:
+        return None if self._me.is_flawed else self._marks.get(peer, self._me.met.get(peer, ""))
+
     def _read(self, link: _PeerLink, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
+        folder = self._me.met.get(link.name, "")
+
         async def run() -> None:
             while isinstance(frame := await read(), bytes):
+                await self._is_open.wait()
                 try:
                     time, items = _FRAME.decode(frame)
+                    if items and items[0][1] == _MARK:
+                        self._marks.put(link.name, folder, decode_mark(items.pop(0)[2]))
                 except ValueError:
                     self._metrics.messages_refused += 1
+                    return
+                except OSError as error:
+                    self._node.fail(error)
                     return
                 if not items or items[0][1] != _GREETING:
                     self._node.receive(link.name, time, items)
@@ -394,19 +530,29 @@ class PeerStreams:
         self, link: _PeerLink, write: Callable[[bytes], Awaitable[None]]
     ) -> asyncio.Task[None]:
         async def run() -> None:
+            await self._is_open.wait()
+            # A certificate can be good for a server, and yet be refused when its owner dials.
+            while self._pem and not link.up:
+                link.waiting.clear()
+                await link.waiting.wait()
             while True:
-                while not link.queue and link.told == self._me.cluster:
+                while not self._has_news(link):
                     link.waiting.clear()
                     await link.waiting.wait()
                 await write(self._next_frame(link))
 
         if not link.fresh:
             self._reset(link)
-        link.fresh, link.told = False, None
+        link.fresh = False
+        link.told = link.marked = None
         link.writer = writer = asyncio.create_task(run())
         writer.add_done_callback(lambda _: self._reset(link) if link.writer is writer else None)
         self._note(link)
         return writer
+
+    def _has_news(self, link: _PeerLink) -> bool:
+        is_current = link.marked == self._history.mark and link.told == self._me.cluster
+        return bool(link.queue) or not is_current
 
     def _next_frame(self, link: _PeerLink) -> bytes:
         if link.told != self._me.cluster:
@@ -419,8 +565,14 @@ class PeerStreams:
             link.queued -= size
             budget -= size
         self._metrics.messages_sent += len(items)
-        self._metrics.frames_sent += 1
-        return msgspec.msgpack.encode((self._node.time, items))
+        time = 0
+        if items:
+            self._metrics.frames_sent += 1
+            time = self._node.time
+        if link.marked != self._history.mark:
+            link.marked = self._history.mark
+            items.insert(0, ("", _MARK, encode_mark(link.marked)))
+        return msgspec.msgpack.encode((time, items))
 
     def _reset(self, link: _PeerLink) -> None:
         if link.writer is not None:
@@ -434,7 +586,12 @@ class PeerStreams:
         up = link.writer is not None and (link.reader is not None or link.answered)
         if up != link.up:
             link.up = up
+            link.waiting.set()
             self._node.connected(link.name, up)
+
+
+def _is_certified(name: str, context: Any) -> bool:
+    return {name.encode(), PEER_NAME.encode()} <= {*(context.peer_identities() or ())}
 
 
 def _advice(node: str, claimant: str) -> str:

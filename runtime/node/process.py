@@ -13,12 +13,13 @@ from typing import Any
 
 import uvloop
 
-from ..contract import DamagedRecordError, Start
+from ..contract import DamagedRecordError
 from ..storage import StorageError
 from .config import ConfigError, NodeConfig, split_settings
 from .http import HttpServer
-from .node import NodeRuntime
-from .request import HttpRequest
+from .node import REJOIN_PATH, NodeRuntime
+from .rejoining import RejoiningService
+from .request import HttpError, HttpRequest
 from .service import NodeService, find
 
 
@@ -78,6 +79,8 @@ class _NodeProcess:
         self.node, self.service = node, service
         self.http = HttpServer(node.settings, node.metrics, node.dispatch)
         node.on_connection = service.connected
+        node.remedy = service.remedy
+        self.http.on_failed_handshake = node.peers.handshakes.note_client
         node.metrics.status = self._status
         self._routes = [
             ("GET", "/", self._index),
@@ -87,25 +90,73 @@ class _NodeProcess:
         ]
         for one in self._routes:
             node.route(*one)
+        if isinstance(service, RejoiningService):
+            node.route("POST", REJOIN_PATH, self._answer_rejoining)
+        elif node.settings.rejoin:
+            raise ConfigError(f"{node.config.protocol} has no rejoin: {service.remedy()}")
 
     async def start(self) -> None:
         node, config = self.node, self.node.config
+        if self._is_barred():
+            return
         await self.service.start()
         self.http.bind(config.http, config.tls)
         peers = node.peers.bind()
         for name, address in config.peers.items():
             node.dial(name, address)
-        for hosted in node.cores.values():
-            hosted.step(Start())
+        node.idle = set(node.cores)
+        if not node.settings.rejoin:
+            node.take_part()
         node.driver.commit()
         await node.peers.start()
-        clients = self.http.start()
         node.driver.spawn(self._keep_house())
+        await asyncio.sleep(0)  # The first tick may dial further peers.
+        await node.peers.greet_all()
+        if node.driver.ended.done():
+            return
+        node.absence = f"{node.name} is starting"
+        node.driver.spawn(self._enter())
+        clients = self.http.start()
         gc.freeze()  # Collections need not look at the modules again.
         scheme = "https" if config.tls else "http"
         with suppress(OSError):
             sys.stdout.write(f"{node.name} ready: {scheme}://{clients}, peers at {peers}\n")
             sys.stdout.flush()
+
+    def _is_barred(self) -> bool:
+        """Apply what the folder itself shows of a loss. True if that ends the node."""
+        node = self.node
+        node.idle = set(node.cores)
+        reason = node.driver.disk.history.bar
+        if node.settings.rejoin and not node.identity.met:
+            if not node.config.peers:
+                raise ConfigError("rejoin needs a --peer for each other node")
+            reason = f"{node.name} has begun to rejoin with an empty folder"
+        return bool(reason) and node.bar(reason)
+
+    async def _enter(self) -> None:
+        """Talk to peers and serve clients, as soon as that is safe."""
+        node = self.node
+        while node.peers.suspicion():
+            await asyncio.sleep(0.05)
+        node.peers.open()
+        if node.driver.disk.history.bar and isinstance(self.service, RejoiningService):
+            node.absence = f"{node.name} waits to rejoin"
+            await self.service.rejoin()
+            node.say("has rejoined")
+        node.take_part()
+        node.absence = ""
+
+    def _answer_rejoining(self, request: HttpRequest) -> None:
+        assert isinstance(self.service, RejoiningService)
+        if not request.forwarded:
+            raise HttpError(403, "this route is for nodes")
+        driver = self.node.driver
+        driver.guarded(driver.commit)  # The service must have seen all effects of its cores.
+        answer = None if self.node.idle else self.service.answer_rejoining(request)
+        driver.guarded(driver.commit)
+        if not driver.ended.done():
+            request.answer(answer)
 
     async def drain(self) -> None:
         """Take no new requests, answer the open ones, and let the service hand over."""
@@ -127,17 +178,22 @@ class _NodeProcess:
             self.node.expire(now := monotonic())
             self.http.expire(now)
             self.node.driver.commit()
+            self.node.peers.share_marks()
 
     def _status(self) -> dict[str, Any]:
         node = self.node
         node.driver.guarded(node.driver.commit)  # The cores' state may not be durable yet.
+        problem = node.problem()
+        is_out = problem or node.driver.ended.done() or node.peers.is_shut_out()
         return {
             "node": node.name,
-            "ready": self.service.is_ready() and not node.peers.is_shut_out(),
+            "ready": self.service.is_ready() and not is_out,
             **self.service.status(),
+            **({"problem": problem} if problem else {}),
             "cluster": dict(sorted(node.identity.cluster.folders.items())),
             "peers": node.peers.states(),
             "refusals": node.peers.refusals(),
+            "failed_handshakes": node.peers.handshakes.texts(),
             "claimed_by": node.peers.claims(),
             "connections": len(self.http.connections),
             "open_requests": len(node.open_requests),

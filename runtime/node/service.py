@@ -81,6 +81,12 @@ class NodeService:
         """True if requests can be expected to succeed."""
         return True
 
+    def remedy(self) -> str:
+        """The operator's way to replace this node once it has lost data, as a clause."""
+        if self.node.peers.may_lose_data:
+            return "start it with an empty folder while the other nodes run"
+        return "restore all nodes from one backup"
+
     def routes(self) -> Iterator[tuple[str, str, Handler]]:
         """The method, path and handler of each route. An override keeps the route of its base."""
         for kind in reversed(type(self).__mro__):

@@ -69,6 +69,8 @@ def certify(folder: Path, names: Iterable[str]) -> None:
             known = f"DNS:{name}" + ",DNS:quorate-peer,IP:127.0.0.1" * (name != "client")
             command += f" -CA ca.pem -CAkey ca.key -addext subjectAltName={known}"
             command += " -addext basicConstraints=CA:FALSE"
+        else:
+            command += " -addext keyUsage=critical,keyCertSign"
         subprocess.run(command.split(), cwd=folder, check=True, capture_output=True)
 
 
