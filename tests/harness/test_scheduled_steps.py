@@ -192,6 +192,23 @@ def test_a_long_sleep_is_waited_for_and_a_step_that_blocks_is_refused(started):
         started(Blocked()).step(ADD, {"count": 0}, {"count": 0})
 
 
+class Signalled(Counter):
+    """Waits for an event that a thread sets, through the loop's method that `work` names."""
+
+    async def apply(self, label, before, after):
+        ready = asyncio.Event()
+        call = getattr(asyncio.get_running_loop(), *self.work)
+        threading.Thread(target=call, args=(ready.set,)).start()
+        await ready.wait()
+
+
+def test_a_step_blocks_if_its_thread_does_not_wake_the_loop(started):
+    state = {"count": 0}
+    assert started(Signalled("call_soon_threadsafe")).step(ADD, state, state) == state
+    with pytest.raises(ReplayStopped, match="it waits for ever"):
+        started(Signalled("call_soon")).step(ADD, state, state)
+
+
 def test_the_state_is_shown_in_a_copy():
     row, record = [1], Row([2], 3)
     state = {"a": {1: row}, "b": (row, record), "c": {peer := Peer("one")}}

@@ -173,7 +173,13 @@ WITHOUT_VERDICT = {"init", "list", "explore", "export", "serve", "cluster"}
 FUNCTIONS = {name: name for name in COMMANDS if name not in WITHOUT_VERDICT}
 FUNCTIONS["import"] = "import_trace"
 OF_THE_OUTPUT = {"json", "junit", "sarif", "markdown", "html", "verbose", "quiet", "watch"}
-RENAMED = {"set": "parameters", "property": "properties", "map": "log_map", "with": "releases"}
+RENAMED = {
+    "library": "libraries",
+    "set": "parameters",
+    "property": "properties",
+    "map": "log_map",
+    "with": "releases",
+}
 
 
 @pytest.mark.parametrize("command", FUNCTIONS)
