@@ -14,7 +14,7 @@ import inspect
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, is_dataclass, replace
 from itertools import dropwhile
-from types import FunctionType
+from types import FunctionType, UnionType
 from typing import Any, NamedTuple
 
 from ...support.annotations import annotations_of
@@ -113,10 +113,12 @@ class _Frame:
 class _Effects:
     """The effects of the code ahead of a guard. The sets hold names of variables."""
 
+    read: set[str] = field(default_factory=set)
     stored: set[str] = field(default_factory=set)
     shrunk: set[str] = field(default_factory=set)
     added: list[tuple[str, ast.expr]] = field(default_factory=list)
     aliased: set[str] = field(default_factory=set)  # may have been given another name
+    iterated: set[str] = field(default_factory=set)  # only their elements have got a name
     changes_alias: bool = False
     leaks_spec: bool = False  # code that was not read can reach every variable
     branches: bool = False  # by `choose` or `within`
@@ -172,7 +174,7 @@ class _GuardSearch:
             self._is_late = False
             if not isinstance(statement, ast.Expr | ast.Assert):
                 self._leading_locals |= _assigned(statement)
-            self._leading_variables = set(self._effects.aliased)
+            self._leading_variables = set(self._effects.read)
             frame.values |= {name: _name(name) for name in self._leading_locals}
         return len(body)
 
@@ -218,6 +220,8 @@ class _GuardSearch:
                 is_total &= isinstance(cases[-1].pattern, ast.MatchAs)
                 arms = [case.body for case in cases]
                 return self._arms(frame, statement, arms if is_total else [*arms, []])
+        if self._filter(frame, statement):
+            return False
         _forget(frame, statement)
         self._scan(frame, statement)
         if not frame.depth and any(isinstance(part, ast.Return) for part in ast.walk(statement)):
@@ -341,6 +345,7 @@ class _GuardSearch:
             self._reads_parameter |= self._is_parameter(getattr(resolved, "value", node))
             if name := self._member(resolved):
                 member = inspect.getattr_static(self._spec, name, None)
+                self._effects.read.add(name)
                 if isinstance(function := getattr(member, "fget", member), FunctionType):
                     values = {function.__code__.co_varnames[0]: _name(self._arguments[0])}
                     self._enter(_Frame(function, values, frame.depth + 1, is_certain=False))
@@ -348,7 +353,33 @@ class _GuardSearch:
                     self._effects.aliased.add(name)
                 return
         for child in ast.iter_child_nodes(node):
-            self._scan(frame, child, is_test=is_test)
+            is_source = child is getattr(node, "iter", None)
+            if is_source and (variable := self._whole_variable(frame, child)):
+                self._effects.read.add(variable)
+                self._effects.iterated.add(variable)
+            else:
+                self._scan(frame, child, is_test=is_test)
+
+    def _whole_variable(self, frame: _Frame, node: ast.AST) -> str:
+        resolved = self._resolved(frame, node)
+        return self._member(resolved) and self._variable(resolved)
+
+    def _filter(self, frame: _Frame, statement: ast.stmt) -> bool:
+        """Note `self.s -= ...` or `self.s = {x for x in self.s if ...}`. False for other code."""
+        value: ast.expr
+        match statement:
+            case ast.AugAssign(ast.Attribute() as target, ast.Sub(), value):
+                pass
+            case ast.Assign([ast.Attribute() as target], ast.SetComp(item, [loop]) as value):
+                pairs = (item, loop.target), (target, loop.iter)
+                if any(ast.unparse(left) != ast.unparse(right) for left, right in pairs):
+                    return False
+            case _:
+                return False
+        if variable := self._whole_variable(frame, target):
+            self._scan(frame, value)
+            self._effects.shrunk.add(variable)
+        return bool(variable)
 
     def _refuse_test_of_int(self, frame: _Frame, node: ast.AST) -> None:
         """CPython follows comparisons for all ints at once, and so finds failures behind them."""
@@ -418,13 +449,16 @@ class _GuardSearch:
         self._effects = effects
         if own.changes or own.branches or effects.leaks_spec:
             return False
-        variables = own.aliased
+        variables = own.read
         collection = test.comparators[-1]
         is_local = bool(_names(test) & self._leading_locals)
         if is_local:
             variables |= self._leading_variables
         is_new = isinstance(test.ops[0], ast.In) and not self._variable(collection)
-        if effects.changes_alias and (is_local or is_new or variables & effects.aliased):
+        aliased = effects.aliased
+        if not (variables == {self._member(collection)} and self._takes_values()):
+            aliased = aliased | effects.iterated
+        if effects.changes_alias and (is_local or is_new or variables & aliased):
             return False
         added = [value for variable, value in effects.added if variable in variables]
         if variables & effects.stored:
@@ -452,11 +486,22 @@ class _GuardSearch:
             return not self._is_parameter(value)
         names = self._step.__globals__
         sent = names.get(ast.unparse(value.func)) if isinstance(value, ast.Call) else None
-        taken = annotations_of(self._step).get(self._parameter)
-        taken = names.get(taken) if isinstance(taken, str) else taken
-        if not (isinstance(sent, type) and isinstance(taken, type)):
-            return False
-        return is_dataclass(sent) and taken not in sent.__mro__
+        taken = self._classes()
+        is_record = isinstance(sent, type) and is_dataclass(sent)
+        return is_record and bool(taken) and set(taken).isdisjoint(getattr(sent, "__mro__", ()))
+
+    def _takes_values(self) -> bool:
+        """True if the parameter is a frozen record, which no other name can change."""
+        options = [getattr(cls, "__dataclass_params__", None) for cls in self._classes()]
+        return bool(options) and all(option and option.frozen for option in options)
+
+    def _classes(self) -> tuple[type, ...]:
+        """The classes in the parameter's annotation; none if it has anything else."""
+        hint = annotations_of(self._step).get(self._parameter)
+        hint = self._step.__globals__.get(hint) if isinstance(hint, str) else hint
+        found = hint.__args__ if isinstance(hint, UnionType) else (hint,)
+        classes = tuple(cls for cls in found if isinstance(cls, type))
+        return classes if len(classes) == len(found) else ()
 
     def _callee(self, frame: _Frame, node: ast.expr) -> tuple[object, list[ast.expr]]:
         """The function that is called, if it is known, and the spec if it is a method."""
