@@ -401,11 +401,11 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
             assert part in text
     first, _ = json.loads(Path("ci.json").read_text())["since"]["promises"]
     assert first["counterexample"]["steps"] == ["enter(client1)", "enter(client2)"]
-    for command in when_deep("report"):  # Today's verdict now comes from the cache.
-        page = quorate(command, "--since", "HEAD", "--trials", "0", "--out", "-").out
-        assert "1 earlier promise now fails</h2>" in page
-        assert "#door/earlier/1" in Page(page).values("href")
-        assert "door/earlier/1" in Page(page).values("id")
+    # Today's verdict now comes from the cache.
+    page = quorate("report", "--since", "HEAD", "--trials", "0", "--out", "-").out
+    assert "1 earlier promise now fails</h2>" in page
+    assert "#door/earlier/1" in Page(page).values("href")
+    assert "door/earlier/1" in Page(page).values("id")
 
 
 def test_a_shallow_clone_is_told_to_fetch(quorate, monkeypatch):
