@@ -120,7 +120,7 @@ def _exported(instance: Instance, claims: Sequence[str]) -> TlaModule:
         raise limits.LimitReached("the export takes too long")
 
     signal.signal(signal.SIGPROF, give_up)
-    signal.setitimer(signal.ITIMER_PROF, _EXPORT_SECONDS)
+    signal.setitimer(signal.ITIMER_PROF, _EXPORT_SECONDS, 1)  # A `__del__` may swallow the first.
     try:
         return write_module(instance.ir, TlcChecks(claims))
     finally:

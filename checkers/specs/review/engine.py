@@ -38,7 +38,7 @@ def review(
     claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]
     usage = UnusedSpecPartFinder(session, sorted(claims, key=lambda one: one.case.states))
     nearby = NearbyInstanceChecker(session, usage.claims, int(min(_RATE * time_limit, 1 << 40)))
-    runs = RandomRunChecker(session, usage.claims, nearby)
+    runs = RandomRunChecker(session, usage.claims, nearby, time_limit)
     fair = FairFaultFinder(session, usage.claims)
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -29,7 +29,10 @@ from .session import ReviewScheduler
 
 _SLOWER = 100
 """CPython takes one step for so many of compiled code."""
+_SHARE = 1 / 15
+"""The part of the review's time that one search may take. It gets twice as much to compile."""
 _NO_TIME = "there was no time for them"
+_TOO_SLOW = "they are too slow at such sizes"
 
 
 @dataclass(frozen=True)
@@ -42,7 +45,7 @@ class _Sample:
     run: tuple[str, ...] = ()
     left_out: str = ""
     has_errors: bool = False
-    compiled: bool = True
+    is_too_large: bool = False
 
 
 @dataclass(frozen=True)
@@ -67,6 +70,7 @@ class RandomRunChecker:
     session: ReviewScheduler
     claims: Sequence[ClaimStrengthReview]
     nearby: NearbyInstanceChecker
+    time_limit: float
     _trials: list[_Trial] = field(default_factory=list)
     _violations: dict[str, _Trial] = field(default_factory=dict)  # by claim
     _allowed: dict[object, bool] = field(default_factory=dict)
@@ -80,20 +84,24 @@ class RandomRunChecker:
 
     def run(self) -> Iterator[None]:
         """Search all instances at large sizes, then at larger ones. Yields between steps."""
+        too_large = set()
         for review in self._sized:
             yield from review.check()
             large, _ = wanted_sizes(review.case)
-            before = len(self._trials)
-            yield from self._search(review, large)
-            is_slow = any(not trial.sample.compiled for trial in self._trials[before:])
+            if (yield from self._search(review, large)):
+                continue
+            too_large.add(review.case.name)
             nodes = {name: large[name] for name in review.case.node_sets}
             bounds = {name: large[name] for name in large if name not in nodes}
-            if is_slow and review.base.compiled and nodes and bounds:  # Each half may compile.
+            if nodes and bounds:
                 yield from self._search(review, nodes)
                 yield from self._search(review, bounds)
         for review in self._sized:
             _, larger = wanted_sizes(review.case)
-            yield from self._search(review, larger)
+            if review.case.name in too_large:
+                self._trials.append(_Trial(review.case, {}, (), _Sample(left_out=_TOO_SLOW)))
+            elif not (yield from self._search(review, larger)):
+                too_large.update(other.case.name for other in self._sized)  # They are no smaller.
             self._finished.add(review.case.name)
 
     def _allows(self, case: ReviewedInstance, claim: str, sizes: Sizes) -> bool:
@@ -106,10 +114,11 @@ class RandomRunChecker:
             self._allowed[key] = subject.allows(parameters)
         return self._allowed[key]
 
-    def _search(self, review: ClaimStrengthReview, wanted: Sizes) -> Iterator[None]:
-        """Search at the sizes that each claim is meant for."""
+    def _search(self, review: ClaimStrengthReview, wanted: Sizes) -> Generator[None, None, bool]:
+        """Search at the sizes that each claim is meant for. Return False if they are too large."""
         if review.base.failed:
-            return
+            return True
+        before = len(self._trials)
         case = review.case
         groups: dict[tuple[tuple[str, int], ...], list[str]] = {}
         for claim in [name for name in case.claims if name != DEADLOCK] or [ASSERTIONS]:
@@ -126,6 +135,7 @@ class RandomRunChecker:
             else:
                 why = f"no larger size is allowed for {', '.join(claims)}"
                 self._trials.append(_Trial(case, sizes, tuple(claims), _Sample(left_out=why)))
+        return not any(trial.sample.is_too_large for trial in self._trials[before:])
 
     def _search_at(self, case: ReviewedInstance, sizes: Sizes, claims: list[str]) -> Iterator[None]:
         """Search again after each violation, which ends a search before the other claims."""
@@ -152,12 +162,12 @@ class RandomRunChecker:
 
     def _try(self, case: ReviewedInstance, sizes: Sizes, claims: Sequence[str]) -> _Trial:
         steps = self.session.subject.random_steps
-        budget = SwarmLimits(
-            steps=steps, time_limit=self.session.effort().seconds, past_errors=True
-        )
+        seconds = _SHARE * self.time_limit
+        budget = SwarmLimits(steps=steps, time_limit=seconds, past_errors=True)
+        parameters = {**case.parameters, **sizes}
         properties = [name for name in claims if name != ASSERTIONS]
-        sample = self.session.ask(_sample, case, {**case.parameters, **sizes}, properties, budget)
-        sample = sample or _Sample(left_out="the search has reached a limit")
+        sample = self.session.ask_within(3 * seconds, _sample, case, parameters, properties, budget)
+        sample = sample or _Sample(left_out=_NO_TIME, is_too_large=True)
         return _Trial(case, sizes, tuple(claims), sample)
 
     def _lower_sizes(self, claim: str) -> Iterator[None]:
@@ -238,9 +248,10 @@ def _sample(
                 raise
             instance, result = reviewer.decided(parameters, search, compiles=False)
     except (UsageError, SpecErrors, SpecProblem) as error:
-        return _Sample(left_out=f"it is refused: {str(error).splitlines()[0]}")
+        return _Sample(left_out=f"it is refused: {str(error).splitlines()[0]}", is_too_large=True)
     sample = _summary(result, claims, (budget if instance.compiled else slow).steps or 0)
-    return replace(sample, compiled=instance.compiled)
+    is_slow = sample.steps <= (slow.steps or 0)
+    return replace(sample, is_too_large=is_slow and reviewer.base.compiled)
 
 
 def _summary(result: CheckResult, claims: Sequence[str], wanted_steps: int) -> _Sample:

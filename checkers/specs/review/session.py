@@ -77,7 +77,18 @@ class ReviewScheduler:
         **kwargs: P.kwargs,
     ) -> R | None:
         """Take a step on an instance; None if a limit has ended it."""
-        seconds = min(self._deadline.check() or math.inf, self._step + _GRACE)
+        return self.ask_within(self._step + _GRACE, step, case, *args, **kwargs)
+
+    def ask_within(
+        self,
+        seconds: float,
+        step: Callable[Concatenate[InstanceReviewer, P], R],
+        case: ReviewedInstance,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R | None:
+        """Take a step, and end it by force after some seconds."""
+        seconds = min(self._deadline.check() or math.inf, seconds)
         try:
             answer, used = self._assistant.do((step, case.name, args, kwargs), seconds).result()
         except (LimitReached, ProcessDied):

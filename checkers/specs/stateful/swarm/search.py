@@ -12,6 +12,7 @@ from .....language.instance import Instance
 from .....language.ir.capacity import OutOfCapacity
 from .....language.ir.nodes import TrapKind
 from .....language.values.labels import Trap
+from .....support.limits import Deadline
 from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from .....support.shrinking import shrink
@@ -32,13 +33,14 @@ PATIENCE = 2.5
 SHRINKING_STEPS = 300_000
 _BATCH = 500  # steps between two looks at the limits; fewer at first, in case they are slow
 _FIRST_ROUND = 100_000  # steps; each round is twice as long as the last
+_SLOW_STEP = 1e-3  # seconds
+_MOST_SPENT = 0.8  # of the time limit when an attempt begins: its runs alone make the result
 _FAIR_STEPS = 200
 _NATIVE_STEPS = 10  # that take as long as one step of `stateful`
 _SMALL_CAPACITY = 16
 """A larger collection gets more capacity only after a round, since it may grow for ever."""
 
 
-@retries_with_capacity(SWARM)
 def swarm(
     instance: Instance,
     *,
@@ -48,9 +50,24 @@ def swarm(
 ) -> CheckResult:
     """Take random runs until one fails or a limit is reached. The same seed gives the same runs.
 
+    The time limit is for the runs, without compiling.
     Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
     """
-    return SwarmSearch(instance, properties, budget, progress).run()
+    searched = 0.0
+
+    # Plain collections need several compilations for more capacity, which would use up the time.
+    @retries_with_capacity(SWARM)
+    def attempt(instance: Instance, *, properties: Sequence[str] | None) -> CheckResult:
+        nonlocal searched
+        search = SwarmSearch(instance, properties, budget, progress)
+        spent = min(searched, _MOST_SPENT * (budget.time_limit or searched))
+        search.deadline = Deadline(budget.time_limit, spent)
+        try:
+            return search.run()
+        finally:
+            searched = search.deadline.elapsed
+
+    return attempt(instance, properties=properties)
 
 
 class SwarmSearch(RandomSearch):
@@ -104,7 +121,7 @@ class SwarmSearch(RandomSearch):
                 self._end_round(native)
                 native.begin_round()
                 round_end = _FIRST_ROUND + 2 * (native[f.STEPS] + finished)
-            answer = native.walk(min(_BATCH, 1 + native[f.STEPS] + native[f.RUNS]))
+            answer = self._walk(native)
             if answer == f.ROUND_IS_FULL:
                 round_end = 0
             elif answer in (f.HIT, f.STEP_TRAPS):
@@ -115,6 +132,16 @@ class SwarmSearch(RandomSearch):
             if self.progress is not None:
                 self.progress(f"{counted(native[f.STEPS], 'step')}, {self.deadline.elapsed:.0f} s")
         return ""
+
+    def _walk(self, native: NativeWalker) -> int:
+        """Take a batch of steps. Slow ones are taken one by one, to heed the clock and Ctrl-C."""
+        turns = min(_BATCH, 1 + native[f.STEPS] + native[f.RUNS])
+        if self.deadline.elapsed < _SLOW_STEP * native[f.STEPS]:
+            return native.walk(turns)
+        for _ in range(turns):
+            if (answer := native.walk(1)) != f.GOES_ON or self.deadline.is_over:
+                return answer
+        return f.GOES_ON
 
     def _end_round(self, native: NativeWalker) -> None:
         """Raises OutOfCapacity if the round has had to leave out steps."""
