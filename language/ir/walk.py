@@ -230,12 +230,15 @@ def with_sorts(
     """Apply `change` to every sort of a spec, including those inside types."""
 
     @cache
+    def rebuilt(kind: Type) -> Type:
+        return type(kind)(*map(retyped, vars(kind).values()))
+
     def retyped(item: Any) -> Any:
         if isinstance(item, types.NodeSort):
             return change(item)
-        if isinstance(item, tuple):
+        if type(item) is tuple:
             return tuple(map(retyped, item))
-        return type(item)(*map(retyped, vars(item).values())) if isinstance(item, Type) else item
+        return rebuilt(item) if isinstance(item, Type) else item
 
     def visit(node: Any) -> Any:
         name = "sorts" if isinstance(node, nodes.SpecIR) else "type"

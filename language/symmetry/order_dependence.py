@@ -4,7 +4,7 @@ A renaming of interchangeable nodes turns each state into another one. Every ope
 gives the renamed value for renamed values, so a spec treats both states alike, unless it takes the
 elements of a set one after the other. `dependences` finds the places where that may show:
 
-1. loops whose rounds do not commute (`ir/analysis/commutativity.py`);
+1. loops whose rounds do not commute (`ir/analysis/commutativity.py`, `unordered_lists.py`);
 2. `any` and `all` that may stop before an element for which their condition has no value: with the
    nodes in another order, the run would end there.
 
@@ -16,7 +16,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
+from typing import Literal, NamedTuple
 
 from ..evaluation.traps import TOO_MANY_ORDERS
 from ..ir import nodes
@@ -27,13 +28,23 @@ from ..ir.dicts import unencoded
 from ..ir.types import NodeType, SeqType, Type
 from ..ir.walk import children, locals_read, types_of
 from .total_dicts import assuming, full_keys
+from .unordered_lists import UnorderedLists
 
 _Later = Callable[[], frozenset[str]]
 """The locals that are read later on, to be asked for: few statements want to know."""
 
+_Root = nodes.Action | nodes.Expr
+
 _LEAVES = (nodes.Const, nodes.Local, nodes.Var)
 _EITHER = frozenset({True, False})
 _TRUE = frozenset({True})
+
+
+class SpecUnit(NamedTuple):
+    """An action, the predicate of a property, or the constraint, which has no name."""
+
+    kind: Literal["action", "property", "constraint"]
+    name: str = ""
 
 
 @dataclass(frozen=True)
@@ -42,7 +53,8 @@ class SymmetryBreak:
 
     `loop` is the loop whose rounds do not commute, for the reason in `trouble`; None where the
     value of a condition may be missing. `of_step`: it is part of a step, in which one may choose.
-    `claim`: where it is true of the elements, there is no dependence.
+    `claim`: where it is true of the elements, there is no dependence. `unit` is None in a
+    refinement and in a claim about what follows a state.
     """
 
     sorts: frozenset[str]
@@ -51,6 +63,7 @@ class SymmetryBreak:
     trouble: LoopOrderHazard | None = None
     of_step: bool = False
     claim: CommuteCondition | None = None
+    unit: SpecUnit | None = None
 
 
 @lru_cache(maxsize=1024)
@@ -60,11 +73,85 @@ def symmetric_sorts(kind: Type) -> frozenset[str]:
     return frozenset(sort.name for sort in found if not sort.ordered and sort.size > 1)
 
 
-def dependences(spec: nodes.SpecIR) -> list[SymmetryBreak]:
+def dependences(spec: nodes.SpecIR, *, lists_as_bags: bool = True) -> list[SymmetryBreak]:
     """All places that may depend on the order of interchangeable nodes."""
-    search = _AsymmetryFinder()
-    search.spec(spec)
+    return list(_SpecAnalysis(spec, lists_as_bags).breaks())
+
+
+@dataclass
+class _SpecAnalysis:
+    """Takes each unit of a spec through the rules, from the cheapest on."""
+
+    spec: nodes.SpecIR
+    lists_as_bags: bool
+
+    @cached_property
+    def _full_keys(self) -> dict[str, list[Type]]:
+        return full_keys(self.spec)
+
+    def breaks(self) -> Iterator[SymmetryBreak]:
+        spec = self.spec
+        for action in spec.actions:
+            yield from self._of_unit(action, SpecUnit("action", action.name))
+        if spec.constraint is not None:
+            yield from self._of_unit(spec.constraint, SpecUnit("constraint"))
+        for item in spec.properties:
+            claim = item.kind in (nodes.PropertyKind.ALWAYS, nodes.PropertyKind.STEP)
+            unit = None if needs_graph(item) else SpecUnit("property", item.name)
+            yield from self._of_unit(item.predicate, unit, _TRUE if claim else _EITHER)
+            for condition in (item.when, item.once):
+                if condition is not None:
+                    yield from self._of_unit(condition, None)
+        for refinement in spec.refinements:
+            for value in refinement.mapping:
+                yield from self._beside_bags(_breaks_in(value, _EITHER), value, _EITHER)
+            # Only what is evaluated in states of this spec can be watched there.
+            for found in _SpecAnalysis(refinement.abstract, self.lists_as_bags).breaks():
+                yield replace(found, claim=None, unit=None)
+
+    def _of_unit(
+        self, root: _Root, unit: SpecUnit | None, wanted: frozenset[bool] = _EITHER
+    ) -> list[SymmetryBreak]:
+        """Search an action or a predicate, if possible as it was before its dicts were encoded."""
+        plain = unencoded(root)
+        found = _breaks_in(plain, wanted)
+        if found and plain is not root:
+            plain = assuming(plain, self._full_keys)
+            found = _unwatched(_breaks_in(plain, wanted))
+            # Only loops that are compiled can be watched.
+            if found and _are_watched(encoded := _breaks_in(root, wanted)):
+                found = encoded
+        return [replace(place, unit=unit) for place in self._beside_bags(found, plain, wanted)]
+
+    def _beside_bags(
+        self, found: list[SymmetryBreak], root: _Root, wanted: frozenset[bool]
+    ) -> list[SymmetryBreak]:
+        """The breaks of a unit that remain if the lists that it uses as bags have no order."""
+        if not found or not self.lists_as_bags:
+            return found
+        remaining = _breaks_in(root, wanted, UnorderedLists(root, _unordered))
+        return found if remaining and _are_watched(found) else _unwatched(remaining)
+
+
+def needs_graph(claim: nodes.Property) -> bool:
+    """True for a claim that is judged on the graph of all states, after the search."""
+    return claim.kind.of_runs or claim.kind is nodes.PropertyKind.ALWAYS_POSSIBLE
+
+
+def _breaks_in(
+    root: _Root, wanted: frozenset[bool], lists: UnorderedLists | None = None
+) -> list[SymmetryBreak]:
+    search = _AsymmetryFinder(of_step=isinstance(root, nodes.Action), lists=lists)
+    search.root(root.body if isinstance(root, nodes.Action) else root, wanted)
     return search.found
+
+
+def _are_watched(found: Iterable[SymmetryBreak]) -> bool:
+    return all(place.claim for place in found)
+
+
+def _unwatched(found: Iterable[SymmetryBreak]) -> list[SymmetryBreak]:
+    return [replace(place, claim=None) for place in found]
 
 
 @dataclass
@@ -75,48 +162,11 @@ class _AsymmetryFinder:
 
     found: list[SymmetryBreak] = field(default_factory=list)
     _matter: dict[int, bool] = field(default_factory=dict)
-    _full: dict[str, list[Type]] | None = None
     of_step: bool = False
+    lists: UnorderedLists | None = None
 
-    def spec(self, spec: nodes.SpecIR) -> None:
-        start = KnownFacts()
-        self.of_step = True
-        for action in spec.actions:
-            self.unit(spec, action)
-        self.of_step = False
-        if spec.constraint is not None:
-            self.unit(spec, spec.constraint)
-        for item in spec.properties:
-            claim = item.kind in (nodes.PropertyKind.ALWAYS, nodes.PropertyKind.STEP)
-            self.unit(spec, item.predicate, _TRUE if claim else _EITHER)
-            for condition in (item.when, item.once):
-                if condition is not None:
-                    self.unit(spec, condition)
-        for refinement in spec.refinements:
-            for value in refinement.mapping:
-                self.value(value, start)
-            # Only what is evaluated in states of this spec can be watched there.
-            self.found += [replace(one, claim=None) for one in dependences(refinement.abstract)]
-
-    def unit(
-        self, spec: nodes.SpecIR, root: nodes.Action | nodes.Expr, wanted: frozenset[bool] = _EITHER
-    ) -> None:
-        """Search an action or a predicate, if possible as it was before its dicts were encoded."""
-
-        def within(tree: nodes.Action | nodes.Expr) -> list[SymmetryBreak]:
-            search = _AsymmetryFinder(of_step=self.of_step)
-            search.root(tree.body if isinstance(tree, nodes.Action) else tree, wanted)
-            return search.found
-
-        plain = unencoded(root)
-        found = within(plain)
-        if found and plain is not root:
-            self._full = self._full or full_keys(spec)
-            found = [replace(one, claim=None) for one in within(assuming(plain, self._full))]
-            # Only loops that are compiled can be watched.
-            if found and all(one.claim for one in within(root)):
-                found = within(root)
-        self.found += found
+    def _sorts(self, binder: nodes.Binder) -> frozenset[str]:
+        return _unordered(binder) if self.lists is None else self.lists.sorts(binder)
 
     def root(
         self, tree: tuple[nodes.Stmt, ...] | nodes.Expr, wanted: frozenset[bool] = _EITHER
@@ -168,11 +218,12 @@ class _AsymmetryFinder:
 
     def _loop(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
         binder = loop.binder
-        sorts = _unordered(binder)
+        sorts = self._sorts(binder)
         again = partial(_after, loop.body, later)
         if sorts and not _feeds_trials(loop):
             carried = again()
-            trouble = LoopOrderAnalysis(loop, carried, known).trouble()
+            judged = loop if self.lists is None else self.lists.with_unions(loop)
+            trouble = LoopOrderAnalysis(judged, carried, known).trouble()
             if trouble is not None:
                 claim = None if trouble.surely else commute_condition(loop, carried, known)
                 span = trouble.span or loop.span
@@ -196,9 +247,9 @@ class _AsymmetryFinder:
         """True for a loop or a quantifier over interchangeable nodes."""
         if isinstance(node, nodes.Comprehension):
             return node.fold in (nodes.Fold.ANY, nodes.Fold.ALL) and any(
-                map(_unordered, node.binders)
+                map(self._sorts, node.binders)
             )
-        return isinstance(node, nodes.For) and bool(_unordered(node.binder))
+        return isinstance(node, nodes.For) and bool(self._sorts(node.binder))
 
     def _matters(self, node: object) -> bool:
         if isinstance(node, _LEAVES):
@@ -253,7 +304,7 @@ class _AsymmetryFinder:
         self.value(expr.body, known, each)
 
     def _may_stop(self, expr: nodes.Comprehension, known: KnownFacts) -> None:
-        sorts = frozenset().union(*map(_unordered, expr.binders))
+        sorts = frozenset().union(*map(self._sorts, expr.binders))
         if sorts and not _each_defined(expr, known):
             self.found.append(SymmetryBreak(sorts, expr.span, of_step=self.of_step))
 

@@ -9,8 +9,8 @@ from functools import partial
 
 from ....language.base.diagnostics import Code, SpecErrors
 from ....language.instance import Instance
+from ....language.ir.bounds import bounds
 from ....language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
-from ....language.ir.nodes import Fairness, For
 from ....language.retries import is_under_way
 from ...result import CheckResult
 from ..capacity import retries_with_capacity
@@ -20,7 +20,7 @@ from .judging.summary import ENGINE
 from .narrowing.scans import is_recodable, loses_room, recoder
 from .narrowing.widths import DECLARED, Widths, has_slack
 from .states.layout import LayoutError, StateLayout
-from .symmetry_reduction import SymmetryUnsound
+from .symmetry_reduction import Doubted, SymmetryRules, SymmetryUnsound
 
 DEEPEST = 1_000_000
 """The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
@@ -65,10 +65,25 @@ class _Attempts:
 
             chosen = restricted_to(instance.ir, properties)
             self._marked = not why_not_reducible(chosen, options.deadlock)
-        self._doubted: list[For | Fairness] = []
+        self._rules = self._symmetry_rules()
+        self._doubted: list[Doubted] = []
         self._last: ExplorationAttempt | None = None
         self._narrower: CompiledCheck | None = None
         self._may_narrow = False
+
+    def _symmetry_rules(self) -> SymmetryRules:
+        """The rules of a saved search, or else all that are sound for this one."""
+        options = self._options
+        if options.checkpoint is not None:
+            from .checkpoint_identity import saved_symmetry_rules
+
+            if (saved := saved_symmetry_rules(options.checkpoint)) is not None:
+                return saved
+        if self._marked:  # The states that it skips would not be compared.
+            return SymmetryRules.LISTS
+        if options.deadlock and bounds(self._instance.ir):  # Nor would the steps beyond a bound.
+            return SymmetryRules.COMPARED_PREDICATES
+        return SymmetryRules.COMPARED_ACTIONS
 
     def close(self) -> None:
         """End the last search."""
@@ -105,6 +120,7 @@ class _Attempts:
             once=self._options.once,
             marked=self._marked,
             doubted=self._doubted,
+            rules=self._rules,
             widths=widths,
         )
 
@@ -152,7 +168,7 @@ class _Attempts:
 
             chosen_by = {"symmetry": self._symmetry, "deadlock": options.deadlock}
             chosen_by["partial order reduction"] = options.partial_order
-            if not fits(options.checkpoint, compiled, chosen_by, len(self._doubted)):
+            if not fits(options.checkpoint, compiled, chosen_by, len(self._doubted), self._rules):
                 options = replace(options, checkpoint=None)
         before = last if last and goes_on and _can_go_on(last, compiled) else None
         if before is None:

@@ -17,6 +17,9 @@ from .compiled import CompiledCheck, names_of, restricted_to
 from .narrowing.remembering import stored_room, take_room
 from .narrowing.widths import DECLARED, Widths
 from .store.checkpoint import Checkpoint
+from .symmetry_reduction import SymmetryRules
+
+_RULES = "symmetry rules"
 
 
 def saved_widths(instance: Instance, checkpoint: Checkpoint) -> Widths:
@@ -27,8 +30,18 @@ def saved_widths(instance: Instance, checkpoint: Checkpoint) -> Widths:
     return take_room(instance, saved)
 
 
+def saved_symmetry_rules(checkpoint: Checkpoint) -> SymmetryRules | None:
+    """The rules that chose which nodes the saved search renames; None if nothing is saved."""
+    saved = checkpoint.summary.get("search")
+    return SymmetryRules(saved.get(_RULES, SymmetryRules.LOOPS)) if saved else None
+
+
 def fits(
-    checkpoint: Checkpoint, compiled: CompiledCheck, options: Mapping[str, Any], doubts: int
+    checkpoint: Checkpoint,
+    compiled: CompiledCheck,
+    options: Mapping[str, Any],
+    doubts: int,
+    rules: SymmetryRules,
 ) -> bool:
     """Begin a search on a checkpoint. Raises UsageError if the first one is not the saved one.
 
@@ -59,6 +72,8 @@ def fits(
         logging.getLogger("quorate").info(
             "going on from depth %d, as saved in %s", checkpoint.levels, checkpoint.folder
         )
+    if rules is not SymmetryRules.LOOPS:  # A checkpoint without the key has these.
+        identity[_RULES] = rules.value
     checkpoint.begin(identity)
     return True
 

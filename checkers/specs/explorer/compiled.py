@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ....language.instance import Instance
-from ....language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
+from ....language.ir.nodes import Property, PropertyKind, Refinement, SpecIR
 from ....language.ir.walk import state_read
 from ....language.values.core import State
 from ....language.values.domains import is_value
@@ -16,9 +16,10 @@ from ....support.errors import UsageError
 from .bfs.search import SearchHit
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly
+from .lowering.equivariance import NOTHING_COMPARED
 from .narrowing.widths import DECLARED, Widths
 from .states.layout import LayoutError
-from .symmetry_reduction import SymmetryReduction
+from .symmetry_reduction import Doubted, SymmetryReduction, SymmetryRules
 from .threads.workers import Words
 
 
@@ -56,8 +57,9 @@ class CompiledCheck:
         once: bool = False,
         marked: bool = False,
         lenient: bool = False,
-        doubted: Sequence[For | Fairness] = (),
+        doubted: Sequence[Doubted] = (),
         any_order: bool = False,
+        rules: SymmetryRules = SymmetryRules.LISTS,
         widths: Widths = DECLARED,
     ) -> CompiledCheck:
         """Compile for the named properties, or all. Raises UsageError, SpecErrors.
@@ -67,8 +69,10 @@ class CompiledCheck:
         """
         try:
             ir = restricted_to(instance.ir, names)
-            reduction = SymmetryReduction.of(ir, doubted, any_order=any_order) if symmetry else None
-            ir = ir if reduction is None else reduction.ir
+            reduction = None
+            if symmetry:
+                reduction = SymmetryReduction.of(ir, doubted, any_order=any_order, rules=rules)
+                ir = reduction.ir
             properties, refinements = ir.properties, ir.refinements
             sites: tuple[str, ...] = ()
             if widths != DECLARED:
@@ -86,6 +90,7 @@ class CompiledCheck:
                 marked=marked,
                 lenient=lenient,
                 sites=sites,
+                compared=reduction.compared if reduction else NOTHING_COMPARED,
             )
             abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
         except LayoutError as error:

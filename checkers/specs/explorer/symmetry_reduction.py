@@ -3,13 +3,17 @@
 Its code decides which nodes those are (`language/symmetry/order_dependence.py`). A sort whose nodes
 may be told apart counts as ordered here, and is not renamed. Where a loop tells them apart only if
 several elements meet a condition, that is watched in every state: the spec gets a statement before
-the loop that fails then, and the search starts again without renaming these nodes.
+the loop that fails then, and the search starts again without trusting that loop. Any other
+action or predicate in doubt is compared on all renamings of each state, if these are few
+(`lowering/equivariance.py`).
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from enum import IntEnum
 from typing import Any, TypeVar, cast
 
 from ....language.base.diagnostics import Code, Diagnostic
@@ -32,66 +36,107 @@ from ....language.ir.nodes import (
 from ....language.ir.types import BOOL, IntType
 from ....language.ir.walk import locals_bound, mapped, rewritten, with_sorts
 from ....language.symmetry.errors import asymmetry_error
-from ....language.symmetry.order_dependence import SymmetryBreak, dependences, symmetric_sorts
+from ....language.symmetry.order_dependence import (
+    SpecUnit,
+    SymmetryBreak,
+    dependences,
+    symmetric_sorts,
+)
 from ....language.values.labels import Trap
 from ...errors import AsymmetricSpec
 from ...result import SymmetryObstacle
 from .lowering.claims import roles
+from .lowering.equivariance import NOTHING_COMPARED, ComparedUnits, difference_in
 
 N = TypeVar("N")
 _NONE, _ONE = IntType(0, 0), IntType(0, 1)
 
+MOST_RENAMINGS = 144
+"""Renamings of a state that are compared, at most: those of five nodes, or of four and three."""
+
+Doubted = For | Fairness | SpecUnit
+"""A watched loop or a compared unit that has told nodes apart, or a fairness that needs to."""
+
+
+class SymmetryRules(IntEnum):
+    """The means that may show a unit symmetric. Each includes those before it.
+
+    A checkpoint stores the number, since its states depend on it.
+    """
+
+    LOOPS = 0
+    LISTS = 1
+    COMPARED_PREDICATES = 2
+    COMPARED_ACTIONS = 3
+
 
 class SymmetryUnsound(Exception):
-    """Nodes must be told apart: in a watched loop, or to judge a fairness (NOTE(blurred))."""
+    """Nodes must be told apart: in a loop or a unit, or to judge a fairness (NOTE(blurred))."""
 
-    def __init__(self, loop: For | Fairness) -> None:
+    def __init__(self, loop: Doubted) -> None:
         super().__init__()
         self.loop = loop
 
 
 @dataclass(frozen=True)
 class SymmetryReduction:
-    """`ir` is what is compiled. `watched`: the loops with a condition, by the label of its trap.
-    `open`: why sorts are not renamed.
+    """`ir` is what is compiled. `watched`: the loops with a condition and the `compared` units, by
+    the subjects of their traps. `open`: why sorts are not renamed.
     """
 
     ir: SpecIR
-    watched: Mapping[str, For]
+    watched: Mapping[str, Doubted]
     open: tuple[Diagnostic, ...]
+    compared: ComparedUnits = NOTHING_COMPARED
 
     @classmethod
     def of(
-        cls, ir: SpecIR, doubted: Sequence[For | Fairness] = (), *, any_order: bool = False
+        cls,
+        ir: SpecIR,
+        doubted: Sequence[Doubted] = (),
+        *,
+        any_order: bool = False,
+        rules: SymmetryRules = SymmetryRules.LISTS,
     ) -> SymmetryReduction:
         """Raises AsymmetricSpec for a spec that certainly depends on the order of nodes.
 
-        `doubted` are the loops that have been seen to, and fairness that needs named nodes. With
-        `any_order`, loops are not looked at: each may take a set in whatever order it meets it.
+        With `any_order`, loops are not looked at: each may take a set in whatever order it meets
+        it.
         """
-        found = [] if any_order else dependences(ir)
+        found = [] if any_order else dependences(ir, lists_as_bags=rules >= SymmetryRules.LISTS)
         certain = [asymmetry_error(one) for one in found if one.trouble and one.trouble.surely]
         if certain:
             raise AsymmetricSpec(_each_once(certain))
         left: list[SymmetryBreak] = []
         claims: list[SymmetryBreak] = []
-        for one in found:
-            (left if one.claim is None or _is_in(one.loop, doubted) else claims).append(one)
-        sorts = frozenset(name for one in left for name in one.sorts)
+        comparable: list[SymmetryBreak] = []
+        for place in found:
+            if place.claim is not None and not _is_in(place.loop, doubted):
+                claims.append(place)
+            elif place.unit not in doubted and _can_compare(place.unit, ir, rules):
+                comparable.append(place)
+            else:
+                left.append(place)
         named = list(_named(ir, doubted))
-        sorts = sorts.union(*(names for names, _ in named))
+        sorts = _sorts_in(left).union(*(names for names, _ in named))
+        compared = _compared(comparable, sorts)
+        if _renamings(ir, compared) > MOST_RENAMINGS:
+            left += comparable
+            sorts |= _sorts_in(comparable)
+            compared = NOTHING_COMPARED
         claims = [one for one in claims if not one.sorts <= sorts]
         labels = {f"the rounds of loop {number}": one for number, one in enumerate(claims, 1)}
-        loops = {label: one.loop for label, one in labels.items() if one.loop is not None}
+        watched: dict[str, Doubted] = {difference_in(unit).subject: unit for unit in compared.units}
+        watched |= {label: one.loop for label, one in labels.items() if one.loop is not None}
         reasons = [*map(asymmetry_error, left), *(reason for _, reason in named), *_all_ordered(ir)]
         if claims:
             ir = _watching(ir, labels)
         if sorts:
             ir = with_sorts(ir, lambda s: replace(s, ordered=True) if s.name in sorts else s)
-        return cls(ir, loops, tuple(_each_once(reasons)))
+        return cls(ir, watched, tuple(_each_once(reasons)), compared)
 
     def require_held(self, trap: Trap) -> None:
-        """Raise SymmetryUnsound for the trap of a loop that is watched."""
+        """Raise SymmetryUnsound for the trap of a watched loop or of a compared unit."""
         if trap.subject in self.watched:
             raise SymmetryUnsound(self.watched[trap.subject])
 
@@ -100,17 +145,43 @@ class SymmetryReduction:
         return tuple(map(_obstacle, self.open))
 
 
+def _can_compare(unit: SpecUnit | None, ir: SpecIR, rules: SymmetryRules) -> bool:
+    if unit is None:
+        return False
+    if unit.kind != "action":
+        return rules >= SymmetryRules.COMPARED_PREDICATES
+    # Fairness also reads the arguments of a step, and only successors are compared.
+    needs_arguments = any(claim.kind.of_runs for claim in ir.properties)
+    return rules >= SymmetryRules.COMPARED_ACTIONS and not needs_arguments
+
+
+def _sorts_in(found: Iterable[SymmetryBreak]) -> frozenset[str]:
+    return frozenset(name for place in found for name in place.sorts)
+
+
+def _compared(found: Sequence[SymmetryBreak], ordered: frozenset[str]) -> ComparedUnits:
+    """The units of some breaks, unless all their sorts are `ordered` anyway."""
+    units = {place.unit for place in found if place.unit and not place.sorts <= ordered}
+    return ComparedUnits(tuple(sorted(units)), tuple(sorted(_sorts_in(found) - ordered)))
+
+
+def _renamings(ir: SpecIR, compared: ComparedUnits) -> int:
+    return math.prod(math.factorial(sort.size) for sort in ir.sorts if sort.name in compared.sorts)
+
+
 def _all_ordered(ir: SpecIR) -> Iterator[Diagnostic]:
-    """The reason, if the spec has nodes and none of them is interchangeable."""
-    if ir.sorts and all(sort.ordered for sort in ir.sorts):
+    """The reasons, if node sets share a sort, or if no nodes are interchangeable."""
+    shared = [sort for sort in ir.sorts if sort.groups]
+    for sort in shared:
+        message = f"the {' and '.join(name for name, _ in sort.groups)} are nodes of one class"
+        yield Diagnostic(Code.ORDER, message, None, "give each set a class of its own")
+    if ir.sorts and not shared and all(sort.ordered for sort in ir.sorts):
         message = f"the {' and '.join(sort.name for sort in ir.sorts)} have an order"
         advice = "only `Nodes` that the spec never compares with `<` or sorts are interchangeable"
         yield Diagnostic(Code.ORDER, message, None, advice)
 
 
-def _named(
-    ir: SpecIR, doubted: Sequence[For | Fairness]
-) -> Iterator[tuple[frozenset[str], Diagnostic]]:
+def _named(ir: SpecIR, doubted: Sequence[Doubted]) -> Iterator[tuple[frozenset[str], Diagnostic]]:
     """The sorts whose nodes a claim of progress follows along a run, with the reason."""
     followed = [(one.parameters, one.span, f"{one.name} is claimed") for one in ir.properties]
     followed += [
@@ -138,7 +209,7 @@ def _each_once(found: Iterable[Diagnostic]) -> list[Diagnostic]:
     return list(places.values())
 
 
-def _is_in(loop: For | None, loops: Sequence[For | Fairness]) -> bool:
+def _is_in(loop: For | None, loops: Sequence[Doubted]) -> bool:
     return any(loop is other for other in loops)
 
 

@@ -17,7 +17,7 @@ from typing import ClassVar
 from ....language.evaluation.traps import is_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import without_bounds
-from ....language.ir.nodes import Fairness, For, PropertyKind, SpecIR
+from ....language.ir.nodes import PropertyKind, SpecIR
 from ....language.values.labels import Trap, Trapped
 from ....support.limits import Deadline, Limit
 from ...errors import AsymmetricSpec
@@ -36,7 +36,7 @@ from ..explorer.liveness.stored_graph import UndefinedConditionError
 from ..explorer.liveness.verdicts import violated_properties
 from ..explorer.lowering.claims import Batch, batches
 from ..explorer.store.interface import StateStoreError
-from ..explorer.symmetry_reduction import SymmetryReduction, SymmetryUnsound
+from ..explorer.symmetry_reduction import Doubted, SymmetryReduction, SymmetryUnsound
 from ..mutation.schema import SELECTOR
 from .inputs import DEADLOCK
 
@@ -90,7 +90,7 @@ class ViolationFinder(ABC):
         """
         self._instance, self._any_order = instance, any_order
         self._once = all(one.name != SELECTOR for one in instance.ir.variables)
-        self._doubted: list[For | Fairness] = []
+        self._doubted: list[Doubted] = []
         claims = [name for name in claims if name != DEADLOCK]
         self._symmetry = symmetry and (
             any_order or _is_plainly_symmetric(restricted_to(instance.ir, claims))

@@ -50,6 +50,7 @@ from .....language.values.universe import Universe
 from .....support.installation import ROOT
 from ..lowering import marks
 from ..lowering.context import TrapTable
+from ..lowering.equivariance import NOTHING_COMPARED, ComparedUnits
 from ..lowering.functions import SpecFunctionEmitter, excuses, state_properties, step_properties
 from ..lowering.llvm_builder import LlvmModule
 from ..lowering.statements import conditionals
@@ -175,6 +176,7 @@ def compile_quickly(
     marked: bool = False,
     lenient: bool = False,
     sites: tuple[str, ...] = (),
+    compared: ComparedUnits = NOTHING_COMPARED,
 ) -> NativeSpec:
     """Fast code where the cache has it, else code that is made quickly. See `compile_instance`.
 
@@ -185,7 +187,7 @@ def compile_quickly(
     still reports a trap that may be a lack of room. `sites` are those of a `NarrowSpec`.
     """
     source = _CompilationInput.of(
-        ir, universe, cache_dir, subsets, layout, abstract, marked, lenient, sites
+        ir, universe, cache_dir, subsets, layout, abstract, marked, lenient, sites, compared
     )
     if once:
         return source.compiled(QUICK, kept=False)
@@ -257,10 +259,11 @@ def module_text(
     marked: bool = False,
     lenient: bool = False,
     sites: tuple[str, ...] = (),
+    compared: ComparedUnits = NOTHING_COMPARED,
 ) -> LlvmModuleText:
     """Write the LLVM IR of a spec."""
     module, traps = LlvmModule(), TrapTable(sites)
-    functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient)
+    functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient, compared)
     functions.write_all(subsets)
     return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
 
@@ -278,6 +281,7 @@ class _CompilationInput:
     marked: bool
     lenient: bool
     sites: tuple[str, ...]
+    compared: ComparedUnits
     facts: str  # all that the code depends on, the level left out
 
     @classmethod
@@ -292,6 +296,7 @@ class _CompilationInput:
         marked: bool = False,
         lenient: bool = False,
         sites: tuple[str, ...] = (),
+        compared: ComparedUnits = NOTHING_COMPARED,
     ) -> _CompilationInput:
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
@@ -299,10 +304,12 @@ class _CompilationInput:
             raise NativeCompileError(told)
         wanted = tuple(tuple(names) for names in subsets)
         kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
-        facts = _facts(ir, wanted, layout) + kinds + repr(sites)
+        facts = _facts(ir, wanted, layout) + kinds + repr(sites) + repr(compared)
         layout = layout or StateLayout.of(ir.variables)
         universe, folder = universe or Universe.of(ir), folder or cache_directory()
-        return cls(ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, facts)
+        return cls(
+            ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, compared, facts
+        )
 
     def key(self, level: int) -> str:
         return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
@@ -311,7 +318,9 @@ class _CompilationInput:
     def text(self) -> LlvmModuleText:
         """The LLVM IR, which code of every level is made from."""
         kinds = {"abstract": self.abstract, "marked": self.marked, "lenient": self.lenient}
-        return module_text(self.ir, self.layout, self.subsets, sites=self.sites, **kinds)
+        return module_text(
+            self.ir, self.layout, self.subsets, sites=self.sites, compared=self.compared, **kinds
+        )
 
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""

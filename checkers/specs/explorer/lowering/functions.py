@@ -47,6 +47,7 @@ from .....language.ir.types import (
     cardinality,
 )
 from .....language.ir.walk import has_choice, locals_read, state_read, state_written
+from .....language.symmetry.order_dependence import SpecUnit
 from .....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
 from ..states.layout import DENSE_LIMIT, BitLayout, LayoutError, StateLayout, layout_of
@@ -54,6 +55,13 @@ from . import collections, marks, shapes
 from .access import LlvmValue, write
 from .claims import FairActionRole, FairnessLogEmitter, batches, conditions, roles
 from .context import LoweringContext, TrapTable, state_places
+from .equivariance import (
+    NOTHING_COMPARED,
+    STOPPED,
+    ActionCounters,
+    ComparedUnits,
+    EquivarianceEmitter,
+)
 from .expressions import (
     adapted,
     condition,
@@ -71,9 +79,6 @@ from .restriction import variants
 from .safety import cannot_trap
 from .statements import LlvmStateSlots, StatementEmitter, conditionals, write_guard
 from .symmetry import SymmetryEmitter
-
-STOPPED = -1
-"""Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
 
 AT_ONCE = 1024
 """An action with at most so many successors asks for room once, not for each of them."""
@@ -107,6 +112,8 @@ class SpecFunctionEmitter:
     """True if the counters of `expand` end with marks (`marks.py`)."""
     lenient: bool = False
     """True if a trap skips only its own step, unless more room might have avoided it."""
+    compared: ComparedUnits = NOTHING_COMPARED
+    """The units that are compared on all renamings of a state (`equivariance.py`)."""
     tables: SetFilterMaskBuilder = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
     ifs: list[tuple[str, If]] = field(init=False)
@@ -118,6 +125,10 @@ class SpecFunctionEmitter:
         self.ifs = conditionals(self.spec)
         self.tables = SetFilterMaskBuilder(self.spec)
         self.roles = roles(self.spec)
+        self._sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
+        self._comparing = EquivarianceEmitter(
+            self.module, self.traps, self.layout.words, self._sorts, self.compared
+        )
 
     def write_all(self, subsets: Sequence[tuple[str, ...]]) -> None:
         """Every function of the ABI but those that a spec has no use for."""
@@ -140,12 +151,12 @@ class SpecFunctionEmitter:
         self._predicates("steps", step_properties(self.spec), of_steps=True)
         if self.spec.constraint is not None:
             parameters = "ptr noalias %state, ptr noalias %trap"
-            self._predicate("constraint", parameters, self.spec.constraint, internal=False)
+            unit = SpecUnit("constraint")
+            self._predicate("constraint", parameters, self.spec.constraint, unit, internal=False)
         for number, refinement in enumerate(self.spec.refinements):
             self._abstract(number, refinement)
-        sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
-        if any(sort.size > 1 for sort in sorts):
-            SymmetryEmitter(self.layout, self.module, sorts).write_all()
+        if any(sort.size > 1 for sort in self._sorts):
+            SymmetryEmitter(self.layout, self.module, self._sorts).write_all()
 
     def _context(self, fn: LlvmFunction, on_trap: str) -> LoweringContext:
         cx = LoweringContext(fn, self.traps, fn.slot(), on_trap, self.tables)
@@ -158,6 +169,17 @@ class SpecFunctionEmitter:
 
     def _action(self, number: int, action: Action) -> None:
         fn = self.module.function(f"action.{number}", _ACTION, "i64")
+        unit = SpecUnit("action", action.name)
+        if unit in self.compared.units:
+            plain = self.module.function(f"{fn.name}.plain", _ACTION, "i64")
+            first = len(self.spec.actions) - number
+            left_out = range(first, first + len(self.bounds))
+            counters = ActionCounters(left_out.stop + 2 * len(self.ifs), left_out)
+            self._comparing.action(fn, plain.name, counters, unit)
+            fn = plain
+        self._steps_of(fn, number, action)
+
+    def _steps_of(self, fn: LlvmFunction, number: int, action: Action) -> None:
         on_trap = fn.block()
         cx = self._context(fn, on_trap)
         given = state_places(self.layout, "%state", fn)
@@ -264,7 +286,8 @@ class SpecFunctionEmitter:
         changes = {one: self._change(fn, one) for one in sorted(frozenset().union(*reads))}
         result = fn.variable("%known")
         for number, item in enumerate(properties):
-            self._predicate(f"{name}.{number}", parameters, item.predicate)
+            unit = SpecUnit("property", item.name)
+            self._predicate(f"{name}.{number}", parameters, item.predicate, unit)
 
             def evaluate(number: int = number, item: Property = item) -> None:
                 bit = fn.call(f"{name}.{number}", arguments)
@@ -312,9 +335,22 @@ class SpecFunctionEmitter:
                 marks = fn.op("xor", marks, fn.mul(true, flipped))
         fn.give(marks)
 
-    def _predicate(self, name: str, parameters: str, expr: Expr, *, internal: bool = True) -> None:
+    def _predicate(
+        self,
+        name: str,
+        parameters: str,
+        expr: Expr,
+        unit: SpecUnit | None = None,
+        *,
+        internal: bool = True,
+    ) -> None:
         """A function that gives 1 or 0; the first trap is kept."""
         fn = self.module.function(name, parameters, "i64", internal=internal)
+        if unit is not None and unit in self.compared.units:
+            plain = self.module.function(f"{name}.plain", parameters, "i64")
+            states = ["%state", "%after"] if "%after" in parameters else ["%state"]
+            self._comparing.predicate(fn, plain.name, states, unit)
+            fn = plain
         on_trap = fn.block()
         cx = self._context(fn, on_trap)
         cx.variables = state_places(self.layout, "%state", fn)
