@@ -75,9 +75,9 @@ def explore(
     whose `actors` the states are divided. None of these changes a count or a counterexample.
 
     With `partial_order`, steps that no shortest run to a finding needs are skipped. If a property
-    forbids that, all are taken and `CheckResult.unskipped` says why. The search finishes the level
-    on which it finds something, and reports all that is violated there, each with a shortest
-    counterexample that the reference semantics has confirmed.
+    forbids that or it would not pay, all are taken and `CheckResult.unskipped` says why. The search
+    finishes the level on which it finds something, and reports all that is violated there, each
+    with a shortest counterexample that the reference semantics has confirmed.
 
     If an unsafe store runs, or the coroutines of a process go on where its actions fail, CPython
     gets a short search. Where it contradicts compiled code, the result is CPython's, and its
@@ -92,9 +92,20 @@ def explore(
     from .check import check
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
-    switches = deadlock, witness_traces, once, progress, partial_order
-    options = ExplorerOptions(workers, limits, *switches, shortest_runs=shortest_runs)
-    options = replace(options, proposals_up_to=proposals_up_to)
+    options = ExplorerOptions(
+        workers=workers,
+        limits=limits,
+        deadlock=deadlock,
+        witness_traces=witness_traces,
+        once=once,
+        progress=progress,
+        shortest_runs=shortest_runs,
+        proposals_up_to=proposals_up_to,
+    )
+    if partial_order:
+        from .partial_order.choice import PartialOrderChoice  # other checks do not pay for it
+
+        options = replace(options, partial_order=PartialOrderChoice())
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:

@@ -29,6 +29,7 @@ from .store.interface import StateStoreError
 
 if TYPE_CHECKING:
     from .distributed.actors import ShardHosts
+    from .partial_order.choice import PartialOrderChoice
     from .store.checkpoint import Checkpoint
     from .store.interface import StateStore
 
@@ -45,7 +46,7 @@ class ExplorerOptions:
     witness_traces: bool = False
     once: bool = False
     progress: Callable[[SearchProgress], None] | None = None
-    partial_order: bool = False
+    partial_order: PartialOrderChoice | None = None
     checkpoint: Checkpoint | None = None
     team: ShardHosts | None = None
     shortest_runs: float = 0
@@ -77,7 +78,8 @@ class ExplorerOptions:
                 raise UsageError(f"{name} is {value}; it has to be above 0")
 
 
-def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
+def goals_of(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
+    """The findings that a search on some code looks for."""
     return SearchGoals(
         always=compiled.mask(PropertyKind.ALWAYS),
         sometimes=compiled.mask(PropertyKind.SOMETIMES),
@@ -96,12 +98,10 @@ class ExplorationAttempt:
         self.options = options
         self.upgrade = JitTierUpgrade(compiled)
         search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
-        self.unskipped = ""
+        goals = goals_of(compiled, options.deadlock)
         if options.partial_order:
-            from .partial_order.search import search_factory  # other checks do not pay for it
-
             deadline = Deadline(options.limits.seconds or None, spent)
-            search, self.unskipped = search_factory(compiled, options.deadlock, deadline)
+            search = options.partial_order.search(compiled, goals, deadline)
             spent = deadline.elapsed
         functions = compiled.functions()
         self._code = [compiled.native, *compiled.abstract]
@@ -117,7 +117,7 @@ class ExplorationAttempt:
 
         self.search = search(
             functions,
-            _goals(compiled, options.deadlock),
+            goals,
             options.limits,
             workers=options.workers,
             progress=self._progress if options.progress else None,
@@ -202,6 +202,8 @@ class ExplorationAttempt:
 
     def _result(self, reason: SearchEnd) -> CheckResult:
         verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint
+        choice = self.options.partial_order
+        unskipped = choice.why_not if choice else ""
         return result_of(
-            self.compiled, self.search, reason, verdicts, self.growth, checkpoint, self.unskipped
+            self.compiled, self.search, reason, verdicts, self.growth, checkpoint, unskipped
         )

@@ -12,9 +12,10 @@ from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
 from ....language.retries import is_under_way
+from ....support.limits import Deadline
 from ...result import CheckResult
 from ..capacity import retries_with_capacity
-from .attempt import ExplorationAttempt, ExplorerOptions
+from .attempt import ExplorationAttempt, ExplorerOptions, goals_of
 from .compiled import CompiledCheck, restricted_to
 from .judging.summary import ENGINE
 from .narrowing.scans import is_recodable, loses_room, recoder
@@ -59,17 +60,20 @@ class _Attempts:
     ) -> None:
         self._instance, self._options = instance, options
         self._properties, self._symmetry = properties, symmetry
-        self._marked = options.partial_order
-        if self._marked:
-            from .partial_order.search import why_not_reducible
-
+        self._choice = options.partial_order
+        self._spent = 0.0  # seconds of the choice
+        if self._choice is not None and self._choice.is_open:
             chosen = restricted_to(instance.ir, properties)
-            self._marked = not why_not_reducible(chosen, options.deadlock)
+            self._choice.begin(chosen, options.deadlock, options.checkpoint)
         self._rules = self._symmetry_rules()
         self._doubted: list[Doubted] = []
         self._last: ExplorationAttempt | None = None
-        self._narrower: CompiledCheck | None = None
+        self._fresh_code: CompiledCheck | None = None
         self._may_narrow = False
+
+    @property
+    def _marked(self) -> bool:
+        return self._choice is not None and self._choice.needs_marks
 
     def _symmetry_rules(self) -> SymmetryRules:
         """The rules of a saved search, or else all that are sound for this one."""
@@ -79,7 +83,9 @@ class _Attempts:
 
             if (saved := saved_symmetry_rules(options.checkpoint)) is not None:
                 return saved
-        if self._marked:  # The states that it skips would not be compared.
+        if (
+            self._choice and self._choice.is_sound
+        ):  # The states that it skips would not be compared.
             return SymmetryRules.LISTS
         if options.deadlock and bounds(self._instance.ir):  # Nor would the steps beyond a bound.
             return SymmetryRules.COMPARED_PREDICATES
@@ -106,19 +112,19 @@ class _Attempts:
             if isinstance(outcome, CheckResult):
                 break
             # Narrow code begins anew: a value on its way may not fit even in the first levels.
-            goes_on = self._narrower is None
-            compiled, self._narrower = self._narrower or self._following(outcome), None
+            goes_on = self._fresh_code is None
+            compiled, self._fresh_code = self._fresh_code or self._following(outcome), None
         if self._options.remembered and compiled.native.sites and not outcome.cut_short:
             self._options.remembered.keep(self._instance, compiled.widths)
         return outcome
 
-    def _code(self, widths: Widths) -> CompiledCheck:
+    def _code(self, widths: Widths, *, marked: bool = False) -> CompiledCheck:
         return CompiledCheck.of(
             self._instance,
             self._properties,
             self._symmetry,
             once=self._options.once,
-            marked=self._marked,
+            marked=marked or self._marked,
             doubted=self._doubted,
             rules=self._rules,
             widths=widths,
@@ -149,7 +155,10 @@ class _Attempts:
     def _first_code(self) -> CompiledCheck:
         """Code for the declared types, or narrow code if these are too large for any layout."""
         widths = self._options.widths
+        tried = self._tried_code()
         self._may_narrow = not self._marked and widths == DECLARED and has_slack(self._instance.ir)
+        if tried is not None:
+            return tried
         try:
             return self._wider(widths)
         except SpecErrors as errors:
@@ -161,25 +170,56 @@ class _Attempts:
             except SpecErrors:
                 raise errors from None
 
+    def _tried_code(self) -> CompiledCheck | None:
+        """Make an open choice of partial order reduction, and give its code if that can stay."""
+        if self._choice is None or not self._choice.is_open:
+            return None
+        # A search with a checkpoint is large, and must be resumed on the same code.
+        is_saved = self._options.checkpoint is not None
+        compiled = self._code(DECLARED)
+        goals = goals_of(compiled, self._options.deadlock)
+        deadline = Deadline(self._options.limits.seconds or None)
+        self._choice.decide(compiled, goals, deadline, is_large=is_saved)
+        self._spent = deadline.elapsed
+        return None if is_saved and not self._marked else compiled
+
+    def _reduces(self, attempt: ExplorationAttempt) -> bool:
+        """Make a postponed choice of partial order reduction. True if the search begins anew."""
+        assert self._choice is not None
+        with suppress(SpecErrors):  # The declared types may be too large for any layout.
+            compiled = self._code(DECLARED, marked=True)
+            search = attempt.search
+            self._choice.decide(compiled, search.goals, search.deadline, is_large=True)
+            if self._marked:
+                self._fresh_code = compiled
+                self._may_narrow = False
+        return self._marked
+
     def _attempt(self, compiled: CompiledCheck, *, goes_on: bool) -> ExplorationAttempt:
         options, last = self._options, self._last
         if options.checkpoint is not None:
             from .checkpoint_identity import fits
 
             chosen_by = {"symmetry": self._symmetry, "deadlock": options.deadlock}
-            chosen_by["partial order reduction"] = options.partial_order
-            if not fits(options.checkpoint, compiled, chosen_by, len(self._doubted), self._rules):
+            chosen_by["partial order reduction"] = self._choice is not None
+            unskipped = self._choice.declined_for if self._choice else ""
+            if not fits(
+                options.checkpoint, compiled, chosen_by, len(self._doubted), self._rules, unskipped
+            ):
                 options = replace(options, checkpoint=None)
         before = last if last and goes_on and _can_go_on(last, compiled) else None
         if before is None:
             self.close()
-        attempt = ExplorationAttempt(compiled, options, last.search.deadline.elapsed if last else 0)
+        spent = last.search.deadline.elapsed if last else self._spent
+        attempt = ExplorationAttempt(compiled, options, spent)
         if before is not None:
             layouts = before.compiled.native.codec.layout, compiled.native.codec.layout
             recode = recoder(*layouts, before.search.figures.distinct)
             attempt.search.go_on_from(before.search, recode)
         if self._may_narrow:
             attempt.search.ask_at(_pilot_states(compiled), partial(self._narrows, attempt))
+        if self._choice and (due := self._choice.due_at(options.limits.max_states)):
+            attempt.search.ask_at(due, partial(self._reduces, attempt))
         self._last = attempt
         return attempt
 
@@ -193,8 +233,8 @@ class _Attempts:
         with suppress(SpecErrors, LayoutError):
             layout = StateLayout.of(narrowed(wide.native.spec, widths).ir.variables)
             if layout.words <= _WORTH * wide.native.words:
-                self._narrower = self._code(widths)
-        return self._narrower is not None
+                self._fresh_code = self._code(widths)
+        return self._fresh_code is not None
 
     def _grown(self, compiled: CompiledCheck, short: OutOfCapacity) -> CompiledCheck:
         """Code with more capacity. Raises `short` if the whole check is better begun anew."""
@@ -202,7 +242,8 @@ class _Attempts:
         search = self._last.search
         is_small = self._may_narrow or search.figures.distinct < _pilot_states(compiled)
         is_small = is_small and not compiled.native.sites and not self._options.checkpoint
-        is_foreign = self._doubted or self._marked or is_under_way(self._instance, besides=1)
+        is_marked = compiled.native.source.marked
+        is_foreign = self._doubted or is_marked or is_under_way(self._instance, besides=1)
         if is_small or is_foreign or search.deadline.is_over:
             self._last.growth.begins_anew(short)
             raise short

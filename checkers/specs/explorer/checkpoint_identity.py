@@ -20,6 +20,7 @@ from .store.checkpoint import Checkpoint
 from .symmetry_reduction import SymmetryRules
 
 _RULES = "symmetry rules"
+_UNSKIPPED = "unskipped"
 
 
 def saved_widths(instance: Instance, checkpoint: Checkpoint) -> Widths:
@@ -36,17 +37,24 @@ def saved_symmetry_rules(checkpoint: Checkpoint) -> SymmetryRules | None:
     return SymmetryRules(saved.get(_RULES, SymmetryRules.LOOPS)) if saved else None
 
 
+def saved_unskipped(checkpoint: Checkpoint) -> str | None:
+    """The saved search's reason to decline partial order reduction; None if nothing is saved."""
+    saved = checkpoint.summary.get("search")
+    return saved.get(_UNSKIPPED, "") if saved else None
+
+
 def fits(
     checkpoint: Checkpoint,
     compiled: CompiledCheck,
     options: Mapping[str, Any],
     doubts: int,
     rules: SymmetryRules,
+    unskipped: str,
 ) -> bool:
     """Begin a search on a checkpoint. Raises UsageError if the first one is not the saved one.
 
     False if the saved search renamed fewer nodes, which this one has yet to learn (see
-    `SymmetryUnsound`).
+    `SymmetryUnsound`). `unskipped` says why partial order reduction was declined, if it was.
     """
     native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
     parts = native.codec.layout.parts
@@ -74,6 +82,8 @@ def fits(
         )
     if rules is not SymmetryRules.LOOPS:  # A checkpoint without the key has these.
         identity[_RULES] = rules.value
+    if unskipped:
+        identity[_UNSKIPPED] = unskipped
     checkpoint.begin(identity)
     return True
 

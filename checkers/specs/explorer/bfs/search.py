@@ -205,7 +205,7 @@ class BreadthFirstSearch:
         # By counter of `expand`: so many first states are known not to count in it.
         self.uncounted: dict[int, int] = {}
         self.closed: ClosedLevels | None = None
-        self._pilot: tuple[int, Callable[[], bool]] | None = None
+        self._questions: list[tuple[int, Callable[[], bool]]] = []
         self._before: tuple[BreadthFirstSearch, Callable[[bytes], bytes]] | None = None
         self._progress = progress
         self._faster = faster
@@ -220,7 +220,8 @@ class BreadthFirstSearch:
     def ask_at(self, states: int, is_to_end: Callable[[], bool]) -> None:
         """Ask, when there are exactly so many states, if the search is to end with RECODE."""
         if states < (self.limits.max_states or states + 1):
-            self._pilot = states, is_to_end
+            self._questions.append((states, is_to_end))
+            self._questions.sort(key=lambda question: question[0])
 
     def go_on_from(self, other: BreadthFirstSearch, recode: Callable[[bytes], bytes]) -> None:
         """Let `run` begin with the `closed` levels of a search in another layout, and close it."""
@@ -294,9 +295,10 @@ class BreadthFirstSearch:
     def _advance(self) -> SearchEnd | None:
         """Let the kernels work for a moment. Why the search is at its end, if it is."""
         turn = Deadline(_SLICE)
-        if self._pilot and self.space.distinct() > self._pilot[0]:
-            self._pilot = None
-        most = self._pilot[0] if self._pilot else self.limits.max_states
+        questions = self._questions
+        while questions and self.space.distinct() > questions[0][0]:
+            del questions[0]
+        most = questions[0][0] if questions else self.limits.max_states
         try:
             outcome = self.space.advance(self._quantum, self._levels_left(), most)
         finally:
@@ -310,8 +312,8 @@ class BreadthFirstSearch:
             if self.findings:
                 return SearchEnd.FOUND
         self._note_closed()
-        if outcome is ExpandStatus.OUT_OF_STATES and self._pilot:
-            is_to_end, self._pilot = self._pilot[1], None
+        if outcome is ExpandStatus.OUT_OF_STATES and questions:
+            _, is_to_end = questions.pop(0)
             return SearchEnd.RECODE if is_to_end() else None
         if outcome is ExpandStatus.DONE:
             return SearchEnd.COMPLETE

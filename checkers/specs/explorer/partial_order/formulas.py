@@ -92,11 +92,23 @@ def bits(mask: int) -> Iterator[int]:
     return (at for at in range(mask.bit_length()) if mask >> at & 1)
 
 
+@dataclass
+class WorkBudget:
+    """The operations that analyses may still take."""
+
+    left: int
+
+    @property
+    def is_spent(self) -> bool:
+        """True if an analysis has asked for more."""
+        return self.left < 0
+
+
 class FormulaBuilder:
     """Makes formulas; equal ones are the same object."""
 
     def __init__(self) -> None:
-        self.work = 0
+        self.budget = WorkBudget(MOST_WORK)
         self.deadline = NO_DEADLINE
         self._made: dict[object, Formula] = {}
         self._joins: dict[object, Formula] = {}
@@ -105,10 +117,10 @@ class FormulaBuilder:
 
     def spend(self, work: int) -> None:
         """Count operations. Raises LimitReached if they are too many, or after the deadline."""
-        self.work += work
-        if self.work > MOST_WORK:
+        self.budget.left -= work
+        if self.budget.left < 0:
             raise LimitReached("the analysis would take too long", Limit.STEPS)
-        if self.work % _CHECK_EVERY < work:
+        if self.budget.left % _CHECK_EVERY < work:
             self.deadline.check()
 
     def cell(self, place: AccessPath) -> StateCell:

@@ -18,7 +18,7 @@ from .circuit import OFF, ON, MonotoneCircuit
 from .effects import StateWrite, TransitionEffects, transitions
 from .envelope import PostponedStepGates
 from .execution import SymbolicExecutor
-from .formulas import FALSE, Formula, FormulaKind, FormulaSimplifier, bits
+from .formulas import FALSE, Formula, FormulaKind, FormulaSimplifier, WorkBudget, bits
 from .interference import WriteConflictIndex, breaks, commute, growth, outcomes, spares
 from .places import MISSING, SIZE, AccessPath, Route, follow
 from .terms import ConstantTerm
@@ -51,12 +51,17 @@ def rules_of(
     initial: Iterable[State],
     deadlock: bool,
     deadline: Deadline = NO_DEADLINE,
+    budget: WorkBudget | None = None,
 ) -> StubbornSetRules:
     """Analyse a spec whose properties are invariants and witnesses.
 
     Raises LimitReached if it has too many cases, or after the deadline.
     """
-    builder = _StubbornRuleBuilder(spec, universe, initial, deadline)
+    run = SymbolicExecutor(spec, universe)
+    run.deadline = deadline
+    if budget is not None:
+        run.budget = budget
+    builder = _StubbornRuleBuilder(spec, run, initial)
     builder.add_transitions()
     builder.add_goals(deadlock)
     builder.add_writes()
@@ -66,12 +71,9 @@ def rules_of(
 class _StubbornRuleBuilder:
     """Wires the circuit of one spec."""
 
-    def __init__(
-        self, spec: SpecIR, universe: Universe, initial: Iterable[State], deadline: Deadline
-    ) -> None:
+    def __init__(self, spec: SpecIR, run: SymbolicExecutor, initial: Iterable[State]) -> None:
         self.spec = spec
-        self.run = run = SymbolicExecutor(spec, universe)
-        run.deadline = deadline
+        self.run = run
         self.circuit = circuit = MonotoneCircuit()
         self.envelope = PostponedStepGates(run, circuit)
         self.initial = []

@@ -16,6 +16,7 @@ from ..jit.functions import SpecEntryPoints
 from ..jit.native import NativeSpec
 from ..symmetry_checks import orbits
 from .expansion import StubbornSetExpansion
+from .formulas import WorkBudget
 from .rules import StubbornSetRules, rules_of
 
 PRESERVED = (PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
@@ -41,18 +42,16 @@ def why_not_reducible(spec: SpecIR, deadlock: bool) -> str:
 
 
 def search_factory(
-    compiled: CompiledCheck, deadlock: bool, deadline: Deadline
+    compiled: CompiledCheck, deadlock: bool, deadline: Deadline, budget: WorkBudget | None = None
 ) -> tuple[Callable[..., BreadthFirstSearch], str]:
     """The constructor of the search for a check, and the reason if it does not reduce."""
     native, spec, universe = compiled.native, compiled.native.spec, compiled.instance.universe
-    if why := why_not_reducible(spec, deadlock):
-        return BreadthFirstSearch, why
     packed, _ = initial_states(native.addresses["initial"], native.words)
     # The rules cover only what these states reach, and `@start` may tell nodes apart.
     initial = map(native.unpack, orbits(native, packed) if compiled.symmetric else packed)
     try:
         with without_collector():
-            rules = rules_of(spec, universe, initial, deadlock, deadline)
+            rules = rules_of(spec, universe, initial, deadlock, deadline, budget)
     except Limit.TIME.reached():
         return BreadthFirstSearch, "the time ran out while the steps were analysed"
     except (LimitReached, RecursionError):
