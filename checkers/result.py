@@ -14,6 +14,7 @@ from ..support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ..support.plurals import counted
 from ..support.results import Status, VerdictEnum
 from ..traces.trace import Trace
+from .growing_parts import GrowingPart
 
 if TYPE_CHECKING:
     from ..language.progress import ProgressAssumption
@@ -324,7 +325,8 @@ class CheckResult:
     11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
         a complete search of at most `proposals_up_to` states (see `explore`). After one that
         reached a limit, `growing` names those that kept growing, and `growth_limits` has for each
-        a condition that would stop it (see `growth.py`).
+        a condition that would stop it. Both come from `growth`, out of which commands take the
+        parts that the spec's guards bound already.
     12. `fair_runs` tells for a claim of progress if any run satisfies its assumptions. A claim is
         missing if the engine does not know. Commands add these `progress_assumptions`.
         `remarks` are the engine's lines on each claim; `assumptions` has them too.
@@ -346,6 +348,7 @@ class CheckResult:
     19. `coroutines` is the opinion of the real coroutines on a spec with processes.
     20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
         stands for one that there was no time for.
+    22. `recounted` says with which other reductions a search has found the manifest's counts.
     """
 
     engine: str
@@ -399,6 +402,8 @@ class CheckResult:
     shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
     state_bits: int = field(default=0, compare=False)
     compiler_obstacles: tuple[CompilerObstacle, ...] = field(default=(), kw_only=True)
+    growth: tuple[GrowingPart, ...] = field(default=(), compare=False, repr=False)
+    recounted: str = ""
 
     @property
     def interrupted(self) -> bool:
@@ -427,6 +432,13 @@ class CheckResult:
     def stopped(self, cause: str) -> Self:
         """Return the result as inconclusive, for this cause alone."""
         return replace(self, verdict=Verdict.INCONCLUSIVE, reason=cause, stopped_by=cause)
+
+    def bounds_felt(self) -> list[str]:
+        """The bounds of the model that have left something out, the constraint included."""
+        felt = [bound for bound, steps in self.left_out.items() if steps]
+        if any(omission.kind is OmissionKind.CONSTRAINT for omission in self.omissions):
+            felt.append("the constraint")
+        return felt
 
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""

@@ -23,6 +23,21 @@ def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
     if violated and entry.loop not in (None, loop := _loop(entry, result)):
         told = "none" if loop is None else f"one to state {loop}"
         found.append(f"{entry.violates}: expected a loop back to state {entry.loop}, got {told}")
+    if not result.recounted:
+        found += unmet_counts(entry, result)
+    for name in entry.witnesses:
+        verdict = result.properties.get(name)
+        if verdict is not None and verdict.value == "inconclusive" and result.violations:
+            found.append(f"witness {name}: not decided, because the search stopped at a violation")
+        elif verdict is None or verdict.value != "reached":
+            told = "not checked" if verdict is None else verdict.value
+            found.append(f"witness {name}: expected to be reached, {told}")
+    return found
+
+
+def unmet_counts(entry: InstanceEntry, result: CheckResult) -> list[str]:
+    """List the counts of an entry that a search does not have."""
+    found = []
     counts = (
         ("distinct states", entry.distinct, result.distinct_states),
         ("generated states", entry.generated, result.generated_states),
@@ -31,13 +46,6 @@ def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
     for what, expected, actual in counts:
         if expected is not None and expected != actual:
             found.append(f"{what}: expected {expected:,} ({entry.provenance}), got {actual}")
-    for name in entry.witnesses:
-        verdict = result.properties.get(name)
-        if verdict is not None and verdict.value == "inconclusive" and result.violations:
-            found.append(f"witness {name}: not decided, because the search stopped at a violation")
-        elif verdict is None or verdict.value != "reached":
-            told = "not checked" if verdict is None else verdict.value
-            found.append(f"witness {name}: expected to be reached, {told}")
     return found
 
 

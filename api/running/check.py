@@ -8,8 +8,11 @@ from pathlib import Path
 from ...checkers.result import PYTHON, SWARM, CheckResult
 from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
+from ..catalog.expectations import unmet_counts
+from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, stored
+from ..folders import DEFAULT_TRACE_DIR
 from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
 from .instances import build, runnable, under_python
@@ -37,6 +40,14 @@ def run(
         engine, model, instance, settings, limits, quiet=quiet
     )
     _require_start(model, result)
+    if result.growth:
+        from .follow_ups.bounds import with_safe_bounds  # Most checks need neither of these.
+
+        result = with_safe_bounds(result, model, instance, trace_dir or DEFAULT_TRACE_DIR)
+    if (entry := settings.entry) and _may_have_other_counts(entry, settings, result):
+        from .follow_ups.counts import recounted
+
+        result = recounted(result, entry, instance, settings, limits)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
     return finished(
         model,
@@ -48,6 +59,17 @@ def run(
         command=command,
         trace_dir=trace_dir,
     )
+
+
+def _may_have_other_counts(
+    entry: InstanceEntry, settings: CheckSettings, result: CheckResult
+) -> bool:
+    """True if an instance with a reduction was searched as it is, and a count differs."""
+    reductions = settings.symmetry, settings.partial_order
+    if not settings.unchanged or reductions != (entry.symmetry, entry.partial_order):
+        return False
+    is_expected = result.engine == EXPLORE and result.verdict.value == entry.expected
+    return any(reductions) and is_expected and bool(unmet_counts(entry, result))
 
 
 def _require_start(model: Model, result: CheckResult) -> None:

@@ -38,6 +38,7 @@ from ..catalog.settings import CheckSettings, assignments, instance_options, sto
 from ..folders import DEFAULT_TRACE_DIR
 from .engines import EXPLORE, INFER, OF_SEARCH, CheckLimits
 from .instances import build
+from .pitfalls import pitfalls
 from .saving import file_name, save
 
 
@@ -278,6 +279,7 @@ def _limits(
     model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> Iterator[Omission]:
     yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
+    yield from pitfalls(model, settings.flaws, result)
     if result.not_compiled:
         yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
     bound = {name: value for name, value in parameters.items() if name not in result.any_value}

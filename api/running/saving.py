@@ -92,8 +92,7 @@ def file_name(
     they modify. Without instances, differences are relative to the defaults. Symmetry and engine
     appear only if they are not the default.
     """
-    file, _, name = model.name.rpartition(":")
-    parts = [Path(file).stem.strip("<>"), name] if file else [model.name]
+    parts = _name_parts(model)
     same = _same(model, settings, parameters)
     entry = same or settings.entry
     if entry is None and model.instances:
@@ -111,6 +110,17 @@ def file_name(
         parts.append(engine)
     parts.append(property_name)
     return joined_name(parts)
+
+
+def saved_of(model: Model, folder: Path) -> list[Path]:
+    """The files in a folder that `file_name` has named for a model."""
+    start = joined_name(_name_parts(model)).removesuffix(SUFFIX)
+    return sorted(folder.glob(f"{start}.*{SUFFIX}"))
+
+
+def _name_parts(model: Model) -> list[str]:
+    file, _, name = model.name.rpartition(":")
+    return [Path(file).stem.strip("<>"), name] if file else [model.name]
 
 
 def joined_name(parts: Iterable[str]) -> str:

@@ -11,30 +11,17 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
-from typing import NamedTuple
 
 from ...language.values.core import FrozenBag
 from ...language.values.tuples import Row
+from ..growing_parts import LENGTH, GrowingPart, ValuePath, ValueStep
 
-
-class ValueStep(NamedTuple):
-    """A template of a value's part or size, or with `each` of a collection of its parts.
-
-    `owner` is the class of the value, and `field` the name or position of the part in it.
-    """
-
-    template: str
-    owner: str
-    field: str = ""
-    each: bool = False
-
-
-ValuePath = tuple[ValueStep, ...]
 _Sample = Iterable[Mapping[str, object]]
 _Place = tuple[str, ValuePath]
 """A variable and a path into it."""
 
 NONE, VALUES = "NoneType", "{}.values()"
+_NUMBER = "<number>"
 _DEEPEST = 8  # parts within parts; plain objects may contain themselves
 _ADMITTED = 3  # different sizes that a proposed limit admits
 
@@ -45,13 +32,43 @@ def is_deep_enough(depth: int, states: int) -> bool:
 
 
 def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -> str:
-    """Format a note on variables that may grow for ever. `limits` are from `growing_variables`."""
-    own = (limit for name, limit in (limits or {}).items() if "." not in name)
+    """Format a note on variables that may grow for ever. `limits` are from `limits_of`.
+
+    A search that is under way gives none, since it may yet find a bug beyond them.
+    """
+    growing = f"still growing: {', '.join(sorted(names))}; unless the spec limits that"
+    if not limits:
+        return f"{growing}, this search does not end. If you stop it, Quorate proposes a bound"
+    own = (limit for name, limit in limits.items() if "." not in name)
     return (
-        f"still growing: {', '.join(sorted(names))}; unless the spec limits that, end the steps"
-        f" that change them with `within({' and '.join(own) or '...'})`, or return that condition"
-        " from a @constraint"
+        f"{growing}, end the steps that change them with `within({' and '.join(own)})`, or return"
+        " that condition from a @constraint. A bug may lie beyond it, so raise it as far as you can"
     )
+
+
+def limits_of(parts: Iterable[GrowingPart]) -> dict[str, str]:
+    """A condition such as `len(self.log) < 3` for each variable, and for each `Record.field`."""
+    found: dict[str, list[str]] = defaultdict(list)
+    for part in parts:
+        limit = part.template.replace(_NUMBER, str(part.below))
+        found[part.variable].append(limit)
+        if part.field:
+            found[f"{part.field.owner}.{part.field.field}"].append(limit)
+    return {name: " and ".join(limits) for name, limits in found.items()}
+
+
+def sizes_of(parts: Sequence[GrowingPart], states: _Sample) -> list[float]:
+    """The greatest size of each part in some states."""
+    names = {part.variable for part in parts}
+    values = [{name: state[name] for name in names & state.keys()} for state in states]
+    sizes = _ValueSurvey(lambda *_: ()).sizes(values)
+    return [max(sizes[part.variable, part.path], default=0) for part in parts]
+
+
+def admitting(parts: Sequence[GrowingPart], states: _Sample) -> tuple[GrowingPart, ...]:
+    """The parts with limits that are high enough for some states."""
+    pairs = zip(parts, sizes_of(parts, states), strict=True)
+    return tuple(part._replace(below=max(part.below, math.floor(size) + 1)) for part, size in pairs)
 
 
 def growing_variables(
@@ -59,28 +76,32 @@ def growing_variables(
     start: _Sample = (),
     declared: Callable[[str, ValuePath], Iterable[str]] = lambda *_: (),
 ) -> dict[str, str]:
-    """The variables that reached new sizes in both later thirds of a search, each with a limit.
+    """The limits of the `growing_parts`."""
+    return limits_of(growing_parts(thirds, start, declared))
+
+
+def growing_parts(
+    thirds: Sequence[_Sample],
+    start: _Sample = (),
+    declared: Callable[[str, ValuePath], Iterable[str]] = lambda *_: (),
+) -> tuple[GrowingPart, ...]:
+    """The parts that reached new sizes in both later thirds of a search.
 
     `thirds` has a sample of the states up to a third, two thirds and all of the depth, as values
-    by variable. A limit is a condition such as `len(self.log) < 3`, which admits the states at the
-    `start` and some growth. `declared` names classes that a part may have in other states. A field
-    of a record that grows is listed too, as `Record.field`.
+    by variable. Each limit admits the states at the `start` and some growth. `declared` names
+    classes that a part may have in other states.
     """
     survey = _ValueSurvey(declared)
     samples = [survey.sizes(states) for states in (start, *thirds)]
-    found: dict[str, list[str]] = defaultdict(list)
+    found = []
     for place in sorted(samples[-1], key=lambda place: (len(place[1]), place)):
         initial, first, second, last = (max(seen[place], default=0) for seen in samples)
         if first < second < last:
             sizes = {size for seen in samples for size in seen[place] if size >= initial}
-            limit = survey.limit(place, math.floor(sorted(sizes)[:_ADMITTED][-1]) + 1)
+            below = math.floor(sorted(sizes)[:_ADMITTED][-1]) + 1
             variable, path = place
-            fields = [
-                f"{one.owner}.{one.field}" for one in path if "." in one.template and one.field
-            ]
-            for name in (variable, *fields[-1:]):
-                found[name].append(limit)
-    return {name: " and ".join(limits) for name, limits in found.items()}
+            found.append(GrowingPart(variable, path, survey.limit(place), below, last))
+    return tuple(found)
 
 
 class _ValueSurvey:
@@ -119,11 +140,11 @@ class _ValueSurvey:
         elif isinstance(value, Mapping | Sequence | AbstractSet):
             size = sum(value.values()) if isinstance(value, FrozenBag) else len(value)
             self._lengths[variable, path].add(size)
-            yield (variable, (*path, ValueStep("len({})", owner))), size
+            yield (variable, (*path, ValueStep(LENGTH, owner))), size
         for step, part in _parts(value, owner):
             yield from self._measures(variable, part, (*path, step))
 
-    def limit(self, place: _Place, below: int) -> str:
+    def limit(self, place: _Place) -> str:
         """The condition that all sizes at a place are small. It raises in no state."""
         variable, path = place
         value, names = f"self.{variable}", iter("xyzuvwabc")
@@ -138,7 +159,7 @@ class _ValueSurvey:
             if step.each:
                 name = next(names)
                 value, clauses = name, f"{clauses} for {name} in {value}"
-        condition = f"all({value} < {below}{clauses})" if clauses else f"{value} < {below}"
+        condition = f"all({value} < {_NUMBER}{clauses})" if clauses else f"{value} < {_NUMBER}"
         return f"({excuses}{condition})" if excuses else condition
 
     def _tests(self, place: _Place, step: ValueStep, value: str) -> Iterator[tuple[str, str]]:

@@ -19,6 +19,7 @@ from ...api.functions import ci as function
 from ...api.functions.ci import JudgedProject, judge_project, sorted_findings
 from ...api.judging.project import CiShard
 from ...api.results import Result
+from ...api.running.pitfalls import PITFALLS
 from ...api.running.replay import load
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.changes import promise_sentences
@@ -31,6 +32,7 @@ from ...reports.markdown import markdown, tally
 from ...reports.sarif import sarif
 from ...reports.summaries import NodeSummary
 from ...support.errors import UsageError
+from ...support.omissions import OmissionKind
 from ...traces.claims.explanation import explain_violation
 from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from ...traces.display.fitting import TextSizeLimit
@@ -176,6 +178,7 @@ def _details(
     if found:
         yield covered
     yield from _models(judged)
+    yield from _warnings(judged)
     is_drawn = False
     for finding in found:
         yield from _described(finding)
@@ -186,6 +189,17 @@ def _details(
         yield from _commands(finding, trace)
     if review is not None:
         yield from review_details(review, with_models=several)
+
+
+def _warnings(judged: Sequence[JobResult]) -> Iterator[Text]:
+    """The counts that needed a second search, and the sets of nodes that may explain a finding."""
+    for job in instances(judged):
+        kinds = [OmissionKind.OTHER_COUNTS]
+        if job.ci_verdict is CiVerdict.SURPRISING:
+            kinds += PITFALLS
+        for omission in job.omissions:
+            if omission.kind in kinds:
+                yield Text(f"note: {job.model}/{job.instance}: {omission}", style="yellow")
 
 
 def _described(finding: ReportedFinding) -> Iterator[ScreenSection]:

@@ -12,6 +12,7 @@ from ...api.catalog.named_code import replay_command
 from ...api.catalog.registry import Model
 from ...api.catalog.settings import CheckSettings, assignments, non_defaults
 from ...api.running.check_verdict import after_steps, when
+from ...api.running.pitfalls import PITFALLS
 from ...api.running.results import CheckReport, left_out_by_refinements
 from ...checkers.result import (
     CheckResult,
@@ -23,7 +24,7 @@ from ...checkers.result import (
 )
 from ...checkers.specs.growth import growth_note
 from ...support.memory import size
-from ...support.omissions import limits_among, sentences
+from ...support.omissions import Omission, limits_among, sentences
 from ...support.plurals import counted
 from ...traces.claims.explanation import explain_violation
 from ...traces.claims.verification import variables_read
@@ -99,6 +100,7 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
     """The warnings about a search, and the advice on how to go on."""
     result = report.result
     warnings = left_out_by_refinements(report.model, result)
+    warnings += (str(omission) for omission in report.omissions if omission.kind in PITFALLS)
     warnings += map(not_reduced, result.symmetry_obstacles)
     if result.unskipped:
         warnings.append(f"partial order reduction not used: {result.unskipped}")
@@ -259,9 +261,14 @@ def _verdict_rows(report: CheckReport) -> dict[str, str]:
     rows["assumes"] = "; ".join(assumed)
     doubts = sentences(omission for omission in report.omissions if omission.is_doubt)
     rows["evidence"] = "\n".join(line for line in result.assumptions if line not in doubts)
-    limits = dict.fromkeys(limit.brief for limit in limits_among(report.omissions))
+    limits = dict.fromkeys(limit.brief for limit in _limits(report))
     rows["not checked"] = "; ".join(limits)
     return {name: text for name, text in rows.items() if text}
+
+
+def _limits(report: CheckReport) -> list[Omission]:
+    """The limits that are not among the warnings."""
+    return [limit for limit in limits_among(report.omissions) if limit.kind not in PITFALLS]
 
 
 def _everything(report: CheckReport) -> Iterator[Line]:
@@ -275,7 +282,7 @@ def _everything(report: CheckReport) -> Iterator[Line]:
         yield from (f"  {line}" for line in rest)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
-    if limits := limits_among(report.omissions):
+    if limits := _limits(report):
         yield heading("not checked")
         yield from (f"  {limit}" for limit in limits)
 

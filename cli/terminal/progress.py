@@ -101,7 +101,7 @@ class ProgressDisplay(ProgressMeter):
                 self.tell(not_reduced(note))
         if not self._growing.issuperset(figures.growing):
             self._growing.update(figures.growing)
-            self.tell(growth_note(figures.growing, figures.growth_limits))
+            self.tell(growth_note(figures.growing))
         if figures.seconds < _LONG / 2:
             self._before = figures
         elif figures.seconds >= _LONG and not figures.stage:

@@ -41,6 +41,9 @@ class OmissionKind(BaseKind):
     CONSTRAINT = _LIMIT, "what follows states outside the constraint", "widen the constraint"
     OTHER_PARAMETERS = _LIMIT, "other parameters than {}", "choose others with --set"
     FLAW = _LIMIT, "the flaws: {}", "switch one on with --flaw"
+    HARMLESS_FLAW = _LIMIT, "{}", "raise the bounds until the flaw shows"
+    SHARED_NODE_CLASS = _LIMIT, "{}", "give each set of nodes a class of its own"
+    OTHER_COUNTS = _LIMIT, "{}", "record the counts of this search in the manifest"
     NOT_COMPILED = _LIMIT, "compiled code, as the spec is {}", "rewrite what is not compiled"
     LATE_GUARD = (
         _LIMIT,

@@ -12,11 +12,12 @@ from ....language.cpython.machine import SpecMachine
 from ....language.cpython.semantics import AliasedState
 from ....language.declare.processes import variables_of
 from ....support.errors import UsageError
-from ....support.limits import LimitReached
+from ....support.limits import Deadline, LimitReached
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....support.system import peak_memory
 from ....traces.trace import Trace, TraceMeta, TrapStep
+from ...growing_parts import GrowingPart
 from ...result import (
     CONSTRAINED,
     NO_START,
@@ -34,6 +35,7 @@ from ...result import (
     unreached,
 )
 from .. import growth
+from ..boundedness import unbounded
 from ..string_coverage import untried_by
 from . import cycles
 from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
@@ -44,6 +46,7 @@ DEEPEST = 10_000
 _WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
+_FOR_RUNS = 0.2  # of the time so far, for the runs that tell what is bounded
 _RARITY = 20  # A look for growth is followed by a search that takes so many times as long.
 
 
@@ -99,10 +102,10 @@ class _CPythonModelCheck:
         search = self._search
         seconds = search.deadline.elapsed
         if seconds > self._next_check and search.expanded < len(search.states):
-            found = self._growing()
+            found = unbounded(self._growing(), self._machine, Deadline(_FOR_RUNS * seconds))
             self._next_check = 2 * self._next_check + _RARITY * (search.deadline.elapsed - seconds)
             if found:
-                announce(growth.growth_note(found, found))
+                announce(growth.growth_note(growth.limits_of(found)))
                 self._next_check = float("inf")
         rate = f"{len(search.states) / seconds:,.0f}/s"
         progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate} under CPython")
@@ -123,8 +126,12 @@ class _CPythonModelCheck:
         if not (stop or self._violations or search.generated):
             stop = NO_START
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
-        growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
         runs = dict(self._witness_traces())
+        parts = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else ()
+        for run in runs.values():
+            states = (dict(zip(run.variables, state, strict=True)) for state in run.states)
+            parts = growth.admitting(parts, states)
+        growing = growth.limits_of(parts)
         return CheckResult(
             engine=PYTHON,
             verdict=verdict,
@@ -150,6 +157,7 @@ class _CPythonModelCheck:
             left_out={beyond or "a bound": steps for beyond, steps in search.left_out.items()},
             growing=tuple(sorted(growing)),
             growth_limits=growing,
+            growth=parts,
             cut_short=bool(reason),
         )
 
@@ -246,11 +254,11 @@ class _CPythonModelCheck:
             yield OmissionKind.LIVENESS.of()
         yield from (OmissionKind.EMPTY_CLAIM.of(*one) for one in self._empty.items())
 
-    def _growing(self) -> dict[str, str]:
+    def _growing(self) -> tuple[GrowingPart, ...]:
         search = self._search
         ends = list(accumulate(search.levels))
         if not growth.is_deep_enough(len(ends), len(search.states)):
-            return {}
+            return ()
         names, values = self._machine.program.names, self._machine.objects.state
 
         def sample(end: int) -> list[dict[str, object]]:
@@ -260,7 +268,7 @@ class _CPythonModelCheck:
             return [dict(zip(names, values(one), strict=True)) for one in some]
 
         thirds = [sample(ends[len(ends) * part // 3 - 1]) for part in (1, 2, 3)]
-        return growth.growing_variables(thirds, sample(ends[0]))
+        return growth.growing_parts(thirds, sample(ends[0]))
 
 
 def _asserts(machine: SpecMachine) -> bool:

@@ -182,7 +182,7 @@ class ExplorationAttempt:
             self.judge.judge(reason)
             is_few = self.search.figures.distinct <= self.options.proposals_up_to
             if reason not in (SearchEnd.FOUND, SearchEnd.COMPLETE):
-                self.growth.measure(complete=False)
+                self.growth.at_limit()
             elif reason is SearchEnd.COMPLETE and is_few:
                 self.growth.measure(complete=True)
             if reason is SearchEnd.COMPLETE and self.options.shortest_runs:

@@ -5,7 +5,7 @@ All states are scanned in their packed form; only these few are unpacked.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import partial
 from itertools import accumulate
 
@@ -24,7 +24,9 @@ from ....language.ir.types import (
 )
 from ....language.schema.bound_proposals import ObservedValueRanges
 from ....language.values.core import State
-from ..growth import NONE, VALUES, ValuePath, growing_variables, is_deep_enough
+from ...growing_parts import GrowingPart, ValuePath
+from ..growth import NONE, VALUES, admitting, growing_parts, is_deep_enough
+from .bfs.paths import path_to
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
 from .narrowing.scans import ExtremeStates
@@ -54,15 +56,15 @@ def _scan(compiled: CompiledCheck, states: int) -> ExtremeStates:
     return ExtremeStates(compiled.native.codec.layout, free, states)
 
 
-def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
-    """The variables without bounds that keep growing: see `growth.growing_variables`.
+def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> tuple[GrowingPart, ...]:
+    """The parts without declared bounds that keep growing: see `growth.growing_parts`.
 
     It looks at a sample of the states, so that it can be asked during a search.
     """
     space, words = search.space, compiled.native.words
     depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
     if not is_deep_enough(depth, search.figures.distinct):
-        return {}
+        return ()
     scan, thirds = _scan(compiled, _PART), []
     free = {
         one.name: at
@@ -89,7 +91,21 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[s
             scan.add(sample(start, last, _PART))
         # The scan does not know the length of a string.
         thirds.append(named((*early, *map(compiled.unpack, scan.found()), *spread(first, last))))
-    return growing_variables(thirds, named(initial), partial(_declared, compiled.instance.ir))
+    return growing_parts(thirds, named(initial), partial(_declared, compiled.instance.ir))
+
+
+def admitting_witnesses(
+    parts: Sequence[GrowingPart], compiled: CompiledCheck, search: BreadthFirstSearch
+) -> tuple[GrowingPart, ...]:
+    """The parts with limits that leave the run to each reached witness possible."""
+    packed = []
+    for hit in search.witnesses.values():
+        packed += path_to(search.space, hit.after, hit.level)
+    for hit in search.step_witnesses.values():
+        packed += [*path_to(search.space, hit.before, hit.level - 1), hit.after]
+    names = [variable.name for variable in compiled.instance.ir.variables]
+    states = (compiled.unpack(words) for words in packed)
+    return admitting(parts, [dict(zip(names, state, strict=True)) for state in states])
 
 
 def _declared(ir: SpecIR, variable: str, path: ValuePath) -> list[str]:

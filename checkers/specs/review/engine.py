@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from .claims import ClaimStrengthReview, SharedReviewHints
 from .fairness import FairFaultFinder
+from .harmless import HarmlessFlawFinder
 from .inputs import ReviewedModel
 from .nearby import NearbyInstanceChecker
 from .random_runs import RandomRunChecker
@@ -40,6 +41,7 @@ def review(
     nearby = NearbyInstanceChecker(session, usage.claims, int(min(_RATE * time_limit, 1 << 40)))
     runs = RandomRunChecker(session, usage.claims, nearby, time_limit)
     fair = FairFaultFinder(session, usage.claims)
+    harmless = HarmlessFlawFinder(session, usage.claims)
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
         for rank, one in enumerate(usage.claims)
@@ -49,6 +51,7 @@ def review(
         ReviewTask("larger instances and faults", nearby.run(), delay=1, weight=nearby.weight),
         ReviewTask("the fairness of faults", fair.run(), delay=1),
         ReviewTask("random runs", runs.run(), delay=_LEAD),
+        ReviewTask("flaws that break nothing", harmless.run(), delay=1),
         ReviewTask("options", usage.combinations(), delay=1),
         ReviewTask("guards and branches", usage.coverage(), delay=_LEAD),
         ReviewTask("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
@@ -64,6 +67,7 @@ def review(
         *nearby.findings(),
         *runs.findings(),
         *fair.findings(),
+        *harmless.findings(),
         *usage.findings,
     ]
     return ReviewResult(
@@ -71,7 +75,12 @@ def review(
         instances=tuple(case.name for case in subject.cases),
         findings=tuple(sorted(findings, key=lambda one: list(FindingKind).index(one.kind))),
         ratings=tuple(ratings),
-        unfinished=(*_unfinished(claims, ratings), *fair.unfinished(), *usage.unfinished()),
+        unfinished=(
+            *_unfinished(claims, ratings),
+            *fair.unfinished(),
+            *harmless.unfinished(),
+            *usage.unfinished(),
+        ),
         seconds=time.monotonic() - begun,
         interrupted=interrupted,
         nearby=tuple(nearby.checks()),

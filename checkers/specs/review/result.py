@@ -34,6 +34,7 @@ class FindingKind(StrEnum):
     PREMISE = "premise"
     UNTESTED = "untested"
     FAIR_FAULT = "fair_fault"
+    HARMLESS_FLAW = "harmless_flaw"
     BLIND = "blind"
     COMBINATION = "combination"
     BRANCH = "branch"
@@ -91,6 +92,10 @@ _TOLD = {
     FindingKind.FAIR_FAULT: (
         "Progress that needs a fault",
         "A fault may never strike. Take it out of the fairness, and mend the run that then fails.",
+    ),
+    FindingKind.HARMLESS_FLAW: (
+        "Flaws that break nothing",
+        "Raise that bound or the number of nodes until the flaw shows, or add the claim it breaks.",
     ),
     FindingKind.BLIND: (
         "Claims that hold with their known flaws switched on",
@@ -292,6 +297,14 @@ class ReviewResult:
             return f"inconclusive: nothing is known about {', '.join(self.unknown)}"
         if resting := self.by_kind.get(FindingKind.FAIR_FAULT):
             return "; ".join(f"{one.subject} {one.text}" for one in resting)
+        harmless = self.by_kind.get(FindingKind.HARMLESS_FLAW, ())
+        if flaws := ", ".join(finding.subject for finding in harmless):
+            return f"{self._worth}, but nothing breaks with {flaws}"
+        return self._worth
+
+    @property
+    def _worth(self) -> str:
+        """The words for claims of which none is violated, empty or unknown."""
         if self.claims(ClaimStrength.UNDECIDED):
             return "no claim is known to be empty; some are undecided in some instances"
         if self.claims(ClaimStrength.ACCEPTED):

@@ -102,6 +102,14 @@ class NearbyVerdicts:
     cut_short: bool = False
 
 
+@dataclass(frozen=True)
+class FlawEffect:
+    """The check of an instance with a flaw: it `breaks` something, or else holds within bounds."""
+
+    breaks: bool
+    bounds_felt: tuple[str, ...] = ()
+
+
 class InstanceReviewer:
     """The steps of the review of one instance."""
 
@@ -249,6 +257,16 @@ class InstanceReviewer:
     def changes(self, flaw: str) -> bool:
         """True if a flaw can be switched on, and then makes a difference to the code."""
         return self._version(flaw) is not None
+
+    def with_flaw(self, flaw: str, effort: CheckBudget) -> FlawEffect | None:
+        """Check the claims of the instance with a flaw. None if there is no answer."""
+        flawed = self._version(flaw)
+        if flawed is None:
+            return FlawEffect(breaks=False)
+        result = self._checked(flawed, self._case.claims, effort)
+        if result.verdict is Verdict.HOLDS:
+            return FlawEffect(breaks=False, bounds_felt=tuple(result.bounds_felt()))
+        return None if all(map(_is_at_limit, result.violations)) else FlawEffect(breaks=True)
 
     def find_violations(
         self, version: Version, claims: Sequence[str], effort: CheckBudget

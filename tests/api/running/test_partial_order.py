@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 
+from quorate.checkers.specs.explorer.partial_order import choice
+
 MANIFEST = """
 [model]
 name = "flags"
@@ -64,3 +66,13 @@ def test_the_advice_on_other_properties_can_be_followed(quorate):
 def test_other_engines_refuse_it(quorate):
     refused = quorate("check", "two-phase-commit", "--engine", "bmc", "--partial-order")
     assert "--engine bmc has no --partial-order" in refused.err
+
+
+def test_a_reduced_count_passes_where_the_reduction_no_longer_pays(quorate, tmp_path, monkeypatch):
+    monkeypatch.setattr(choice, "EARLY_WORK", 1)
+    (tmp_path / "flags.py").write_text(SPEC)
+    (tmp_path / "manifest.toml").write_text(MANIFEST)
+    (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    ran = quorate("ci")
+    assert ran.status == 0
+    assert "a search with partial order reduction" in ran.out

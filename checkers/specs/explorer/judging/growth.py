@@ -10,12 +10,18 @@ from dataclasses import replace
 
 from .....language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind, Variable
+from .....support.limits import Deadline
 from .....support.memory import free_memory
+from ....growing_parts import GrowingPart
+from ...growth import limits_of
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
 from ..compiled import CompiledCheck
 
 CHECK_AFTER = 3.0
 """Seconds of a search before it first looks for values that keep growing."""
+
+_FOR_RUNS = 0.1
+"""The share of the time so far for the runs that tell which of them are bounded."""
 
 _LONG_RUN = 16
 """Levels of a search that runs out of capacity, from which on it looks for growth."""
@@ -37,7 +43,7 @@ def _unbounded(compiled: CompiledCheck) -> list[Variable]:
 class UnboundedGrowthMonitor:
     """Measures the variables without bounds, and ends a search that cannot succeed.
 
-    `growing` has a limit for each variable that keeps growing; `proposed` has, after a complete
+    `growing` has the parts of variables that keep growing; `proposed` has, after a complete
     search, the bounds that all states keep. With `measures` False both stay empty. `may_be_huge`
     says that the user expects more states than memory holds.
     """
@@ -52,7 +58,8 @@ class UnboundedGrowthMonitor:
     ) -> None:
         self.compiled = compiled
         self.search = search
-        self.growing: dict[str, str] = {}
+        self.growing: tuple[GrowingPart, ...] = ()
+        self._announced: dict[str, str] = {}
         self.proposed: dict[str, str] = {}
         self._measures = measures
         self._next_check = CHECK_AFTER
@@ -87,12 +94,34 @@ class UnboundedGrowthMonitor:
         if figures.seconds > self._next_check and not figures.stage:
             self._next_check = 2 * figures.seconds
             self.measure(complete=False)
-        return replace(figures, growing=tuple(sorted(self.growing)), growth_limits=self.growing)
+            self._announced = limits_of(
+                self._without_bounded(Deadline(_FOR_RUNS * figures.seconds))
+            )
+        limits = self._announced
+        return replace(figures, growing=tuple(sorted(limits)), growth_limits=limits)
+
+    def _without_bounded(self, deadline: Deadline) -> tuple[GrowingPart, ...]:
+        if not self.growing:
+            return ()
+        from ...boundedness import machine_of, unbounded
+
+        return unbounded(self.growing, machine_of(self.compiled.instance), deadline)
+
+    def at_limit(self) -> None:
+        """Measure a search that has ended at a limit, for advice that keeps its witnesses."""
+        self.measure(complete=False)
+        parts = self.growing
+        self.growing = ()
+        if parts:
+            from ..extremes import admitting_witnesses
+
+            with contextlib.suppress(MemoryError):
+                self.growing = admitting_witnesses(parts, self.compiled, self.search)
 
     def out_of_capacity(self) -> None:
         """Measure a deep search that has run out of capacity."""
         if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
-            self.measure(complete=False)
+            self.at_limit()
 
     def begins_anew(self, short: OutOfCapacity) -> None:
         """Tell of a long search whose states are given up for more capacity."""
@@ -113,6 +142,6 @@ class UnboundedGrowthMonitor:
         from ..extremes import proposed, still_growing
 
         with contextlib.suppress(MemoryError):
-            self.growing = {} if complete else still_growing(self.compiled, self.search)
+            self.growing = () if complete else still_growing(self.compiled, self.search)
             if complete and not self.search.figures.skipped:
                 self.proposed = proposed(self.compiled, self.search)

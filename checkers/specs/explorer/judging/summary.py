@@ -26,6 +26,7 @@ from ....result import (
     remark_lines,
     searched,
 )
+from ...growth import limits_of
 from ...string_coverage import untried_strings
 from ..bfs.search import BreadthFirstSearch, SearchEnd
 from ..compiled import CompiledCheck, names_of
@@ -68,7 +69,8 @@ def result_of(
     empty = [OmissionKind.EMPTY_CLAIM.of(*one) for one in verdicts.empty.items()]
     left_out = _left_out(compiled, search)
     figures = search.figures
-    growing = growth.growing if verdict is Verdict.INCONCLUSIVE else {}
+    parts = growth.growing if verdict is Verdict.INCONCLUSIVE else ()
+    growing = limits_of(parts)
     actions = [action.name for action in compiled.native.spec.actions]
     order = [*names_of(compiled.properties, compiled.refinements), ASSERTIONS, "deadlock"]
     return CheckResult(
@@ -102,6 +104,7 @@ def result_of(
         proposed_bounds=growth.proposed,
         growing=tuple(sorted(growing)),
         growth_limits=growing,
+        growth=parts,
         workers=search.space.workers(),
         disk_bytes=search.space.on_disk(),
         exchanged_bytes=search.space.exchanged(),

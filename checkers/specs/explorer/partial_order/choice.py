@@ -33,7 +33,7 @@ LARGE = 8_000_000
 TRIAL = 1_000
 """States of the trial."""
 
-_WORTH = 0.01  # of the steps that the trial takes have to be skipped
+_WORTH = 0.05  # skipped steps for each state that the trial has expanded
 
 
 class Decision(Enum):
@@ -116,7 +116,8 @@ class PartialOrderChoice:
         if end is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
         skipped = trial.figures.skipped or 0
-        if end is SearchEnd.MAX_STATES and skipped < _WORTH * trial.figures.generated:
+        expanded = max(1, sum(trial.figures.levels[:-1]))
+        if end is SearchEnd.MAX_STATES and skipped < _WORTH * expanded:
             self.decision = Decision.DECLINED
             self.why_not = f"it could skip almost no step out of the first {TRIAL:,} states"
         elif skipped or is_large or not any(hit.kind in TRAPS for hit in trial.findings):

@@ -192,7 +192,7 @@ def renamed(value: Value, names: dict[Node, Node]) -> Value:
             return type(value)(renamed(item, names) for item in value)
         case FrozenMap():
             items = value.items()
-            return type(value)((renamed(key, names), renamed(item, names)) for key, item in items)
+            return type(value)({renamed(key, names): renamed(item, names) for key, item in items})
     fields = getattr(value, "__dataclass_fields__", None)
     if fields is None:
         return value

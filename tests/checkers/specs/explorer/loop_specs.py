@@ -438,9 +438,9 @@ REDUCED = [
     *(Flag, ResetAll, ChoiceForEach, InSequence),
 ]
 WATCHED = [OneLeader, FirstOfOne, LatestVote]
+COMPARED = [OneAfterAnother, StopsBeforeNothing, CountedMeanwhile]
 OPEN = [
-    *(OneOfSeveral, FirstRisen, FlagStops, OneAfterAnother, RoomForSome, RoomInSet, Overwritten),
-    *(StopsBeforeNothing, Constrained, StepOfFirst, StaysPossible, Refining, RefiningOrder),
-    *(CountedMeanwhile, SumOfLocal),
+    *(OneOfSeveral, FirstRisen, FlagStops, RoomForSome, RoomInSet, Overwritten),
+    *(Constrained, StepOfFirst, StaysPossible, Refining, RefiningOrder, SumOfLocal),
 ]
 REFUSED = [First, Last, Listed]

@@ -114,7 +114,7 @@ class Late(Spec):
 
 @pytest.mark.parametrize("where", Where)
 def test_a_late_mistake_is_found(where: Where, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(symmetry_reduction, "dependences", lambda _: [])
+    monkeypatch.setattr(symmetry_reduction, "dependences", lambda *_, **__: [])
     late = instantiate(Late, {"where": where})
     if where is Where.NOWHERE:
         assert explore(late, symmetry=True, workers=2).verdict is Verdict.HOLDS

@@ -9,7 +9,7 @@ from quorate.api.running.instances import build
 from quorate.benchmarks.partial_order import findings
 from quorate.checkers.result import EVERY_STATE, Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.partial_order import formulas
+from quorate.checkers.specs.explorer.partial_order import choice, formulas, search
 from quorate.tests.generated.ir.processes import HEADER
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_stubborn import Twin
@@ -152,7 +152,8 @@ def test_an_empty_set_is_no_deadlock():
 
 
 def test_a_spec_that_is_too_large_is_searched_in_full(monkeypatch):
-    monkeypatch.setattr(formulas, "MOST_WORK", 3)
+    for name in ("EARLY_WORK", "MOST_WORK", "LARGE"):
+        monkeypatch.setattr(choice, name, 1)
     result = explore(once_each("int = 0", "V = 1", invariant="V < 2"), partial_order=True)
     assert "too many cases" in result.unskipped
     assert (result.covered, result.distinct_states, result.skipped_steps) == (EVERY_STATE, 2, None)
@@ -186,3 +187,47 @@ def test_counts_do_not_depend_on_workers(symmetry):
     assert findings(one) == findings(three) == findings(full)
     assert (one.levels, one.skipped_steps) == (three.levels, three.skipped_steps)
     assert 2 * one.distinct_states < full.distinct_states
+
+
+def commit(**options):
+    instance = build(registry.find("two-phase-commit"), {"rms": 5}, ())
+    return explore(instance, partial_order=True, properties=["AC1"], **options)
+
+
+def test_a_long_analysis_waits_until_the_search_is_large_or_at_its_limit(monkeypatch):
+    reduced = commit().distinct_states
+    monkeypatch.setattr(choice, "EARLY_WORK", 10)
+    small = commit()
+    assert (small.distinct_states, small.skipped_steps) == (8832, None)
+    assert "at this size" in small.unskipped
+    assert commit(max_states=2000).distinct_states == reduced
+    monkeypatch.setattr(choice, "LARGE", 2000)
+    large = commit()
+    assert (large.distinct_states, large.unskipped) == (reduced, "")
+
+
+def appends():
+    """No two steps commute, and the list outgrows several capacities."""
+    bodies = [f"V.extend([{n}] * 4)" for n in range(6)]
+    return once_each("list[int] = []", *bodies, invariant="len(V) < 25")
+
+
+def test_a_check_that_cannot_reduce_gives_up_once(monkeypatch):
+    analyses = []
+    analyse = search.rules_of
+    monkeypatch.setattr(search, "rules_of", lambda *given: analyses.append(1) or analyse(*given))
+    monkeypatch.setattr(choice, "TRIAL", 3)
+    instance = appends()
+    result = explore(instance, partial_order=True, once=True)
+    assert instance.capacities
+    assert (len(analyses), result.distinct_states, result.skipped_steps) == (1, 1957, None)
+    assert "almost no step" in result.unskipped
+
+
+def test_a_saved_search_keeps_its_choice(monkeypatch, tmp_path):
+    with monkeypatch.context() as patch:
+        patch.setattr(choice, "_WORTH", 100)
+        patch.setattr(choice, "TRIAL", 10)
+        first = commit(checkpoint=tmp_path, max_states=500)
+    resumed = commit(resume=tmp_path)
+    assert (resumed.distinct_states, resumed.unskipped) == (8832, first.unskipped)

@@ -12,6 +12,7 @@ from quorate.benchmarks.partial_order import findings
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.lowering.marks import starts
+from quorate.checkers.specs.explorer.partial_order import choice
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.tests.depth import when_deep
@@ -92,7 +93,9 @@ def compare_natively(instance, twin, states, seed):
         ),
     ],
 )
-def test_the_findings_are_those_of_the_full_search(make, seeds, natively, smaller):
+def test_the_findings_are_those_of_the_full_search(make, seeds, natively, smaller, monkeypatch):
+    monkeypatch.setattr(choice, "EARLY_WORK", 10 * choice.MOST_WORK)
+    monkeypatch.setattr(choice, "_WORTH", 0)
     outcomes = Counter()
     for seed in seeds:
         try:

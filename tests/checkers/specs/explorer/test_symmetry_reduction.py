@@ -16,7 +16,7 @@ from quorate.language import Spec, instantiate
 from quorate.language.base.diagnostics import SpecErrors
 
 from . import loop_specs
-from .loop_specs import OPEN, REDUCED, REFUSED, WATCHED
+from .loop_specs import COMPARED, OPEN, REDUCED, REFUSED, WATCHED
 
 
 def answers(result: CheckResult) -> tuple[object, ...]:
@@ -25,7 +25,9 @@ def answers(result: CheckResult) -> tuple[object, ...]:
     return result.verdict, result.properties, lengths, result.witnesses
 
 
-@pytest.mark.parametrize("spec", [*REDUCED, *WATCHED, *OPEN], ids=lambda spec: spec.__name__)
+@pytest.mark.parametrize(
+    "spec", [*REDUCED, *WATCHED, *COMPARED, *OPEN], ids=lambda spec: spec.__name__
+)
 def test_answers_are_those_without_symmetry(spec: type[Spec]) -> None:
     plain, reduced = (explore(instantiate(spec), symmetry=asked) for asked in (False, True))
     assert answers(reduced) == answers(plain)
@@ -34,6 +36,8 @@ def test_answers_are_those_without_symmetry(spec: type[Spec]) -> None:
     assert reduced.distinct_states is not None
     if spec in OPEN:
         assert reduced.distinct_states == plain.distinct_states
+    elif spec in COMPARED:
+        assert reduced.distinct_states < plain.distinct_states
     else:
         assert reduced.distinct_states < plain.distinct_states / 3
 

@@ -154,8 +154,12 @@ LISTED = "[self.level[t] for t in self.tanks if t != tank] + [self.level[tank]]"
 
 @pytest.mark.parametrize(
     ("body", "advised"),
-    [(TANKS, True), (TANKS.replace("self.level.values()", LISTED), False)],
-    ids=["symmetric", "watched"],
+    [
+        (TANKS, True),
+        (TANKS.replace("self.level.values()", LISTED), True),
+        (TANKS.replace("self.level.values()", f"({LISTED})[:1]"), False),
+    ],
+    ids=["symmetric", "listed", "watched"],
 )
 def test_symmetry_is_advised_only_if_it_is_then_used(
     quorate: Quorate, monkeypatch: pytest.MonkeyPatch, body: str, advised: bool

@@ -1,0 +1,1 @@
+"""Further work that some searches need before their advice or their counts can be judged."""

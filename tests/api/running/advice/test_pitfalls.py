@@ -1,0 +1,155 @@
+"""Advice and verdicts that must not mislead the author of a first spec."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.depth import when_deep
+
+from .test_advice_followed import write
+
+ENGINES = ["explore", "python"]
+VERSIONS = """
+servers: Nodes = parameter(3)
+max_version: int = parameter(3)
+hasty: bool = flaw("from version 4 on, a server does not wait for the others")
+version: dict[Node, int] = each(0)
+
+@action
+def upgrade(self, s: Node) -> None:
+    require(self.version[s] == min(self.version.values()) or (self.hasty and self.version[s] >= 4))
+    within(self.version[s] < self.max_version, "more versions")
+    self.version[s] += 1
+
+@invariant
+def two_at_most(self) -> bool:
+    return len(set(self.version.values())) <= 2
+"""
+MANIFEST = """
+[model]
+name = "versions"
+title = "Versions"
+spec = "{module}:Model"
+
+[[instances]]
+name = "three"
+symmetry = true
+distinct = {distinct}
+provenance = "counted"
+"""
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_check_says_that_a_flaw_breaks_nothing(quorate, engine):
+    command = "check", write(VERSIONS), "--engine", engine
+    ran = quorate(*command, "--flaw", "hasty")
+    assert ran.status == 0
+    assert "hasty breaks nothing here; raise the bound that was felt: more versions" in ran.out
+    raised = quorate(*command, "--flaw", "hasty", "--set", "max_version=5")
+    assert raised.status == 1
+    assert "breaks nothing" not in raised.out + quorate(*command).out
+
+
+@pytest.mark.parametrize(("most", "is_harmless"), [(3, True), *when_deep((5, False))])
+def test_review_says_that_a_flaw_breaks_nothing(quorate, most, is_harmless):
+    ran = quorate("review", write(VERSIONS), "--set", f"max_version={most}")
+    assert ran.status == 0
+    assert ("nothing breaks with hasty" in ran.out.splitlines()[0]) is is_harmless
+    assert ("felt: more versions (max_version=3)" in ran.out) is is_harmless
+
+
+@pytest.mark.parametrize(
+    ("distinct", "status", "is_noted"), [(10, 0, False), (22, 0, True), (21, 1, False)]
+)
+def test_a_count_from_a_search_without_symmetry_passes(quorate, distinct, status, is_noted):
+    module = Path(write(VERSIONS)).stem
+    Path("manifest.toml").write_text(MANIFEST.format(module=module, distinct=distinct))
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    for _ in ("searched", "from the cache"):
+        ran = quorate("ci")
+        assert (ran.status, "without the symmetry of servers" in ran.out) == (status, is_noted)
+
+
+def test_two_plain_sets_of_nodes_are_named_with_the_typed_form(quorate):
+    body = """
+    workers: Nodes = parameter(2)
+    endpoints: Nodes = parameter(2)
+    busy: set[Node] = set()
+    @action
+    def pick_up(self, worker: Node) -> None:
+        self.busy.add(worker)
+    @invariant
+    def two(self) -> bool:
+        return len(self.busy) <= 2
+    """
+    ran = quorate("check", write(body))
+    assert ran.status == 1
+    assert "`Node` ranges over workers and endpoints" in ran.out
+    assert "`endpoints: Nodes[Endpoint]`" in ran.out
+    typed = Path(write(body.replace("endpoints: Nodes", "endpoints: Nodes[Endpoint]")))
+    typed.write_text(
+        typed.read_text().replace("class Model", "class Endpoint(Node): ...\nclass Model")
+    )
+    again = quorate("check", str(typed))
+    assert (again.status, "ranges over" in again.out) == (0, False)
+
+
+LOG = """
+most: int = parameter(500)
+log: list[int] = []
+seen: int = 0
+clock: int = 0
+spare: int = 12
+
+@action
+def write(self) -> None:
+    GUARD
+    self.log.append(len(self.log))
+
+@action
+def read(self) -> None:
+    require(self.seen < len(self.log))
+    self.seen += 1
+
+@action
+def tick(self) -> None:
+    self.clock += 1
+"""
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(
+    ("guard", "growing"),
+    [
+        ("within(len(self.log) < self.most)", ["clock"]),
+        ("require(self.spare); self.spare -= 1", ["clock"]),
+        *when_deep(("require(len(self.log) >= 0)", ["clock", "log", "seen"])),
+    ],
+)
+def test_no_bound_is_proposed_for_what_has_one(quorate, engine, guard, growing):
+    spec = write(LOG.replace("GUARD", guard))
+    ran = quorate("check", spec, "--engine", engine, "--max-depth", 9, "--json", "-")
+    assert ran.json["growing"] == growing
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, engine):
+    spec = write("""
+    late: bool = flaw("the clock may not pass 19")
+    clock: int = 0
+    @action
+    def tick(self) -> None:
+        self.clock += 1
+    @witness
+    def six(self) -> bool:
+        return self.clock == 6
+    @invariant
+    def in_time(self) -> bool:
+        return not self.late or self.clock < 20
+    """)
+    command = "check", spec, "--engine", engine, "--max-depth", 12, "--json", "-"
+    assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 7"}
+    assert quorate("check", spec, "--engine", engine, "--flaw", "late").status == 1
+    assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 21"}
