@@ -35,6 +35,7 @@ spec = "{module}:Model"
 
 [[instances]]
 name = "three"
+parameters = {{ servers = 3 }}
 symmetry = true
 distinct = {distinct}
 provenance = "counted"
@@ -69,7 +70,7 @@ def test_a_count_from_a_search_without_symmetry_passes(quorate, distinct, status
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
     for _ in ("searched", "from the cache"):
         ran = quorate("ci")
-        assert (ran.status, "without the symmetry of servers" in ran.out) == (status, is_noted)
+        assert (ran.status, "without the symmetry of servers" in ran.out) == (status, is_noted), ran
 
 
 def test_two_plain_sets_of_nodes_are_named_with_the_typed_form(quorate):
