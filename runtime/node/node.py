@@ -196,6 +196,8 @@ class NodeRuntime:
 
     def warn(self, text: str) -> None:
         """Tell the operator, but not the same thing again and again."""
+        if self.driver.ended.done():
+            return  # It would only distract from the reason for the end.
         now = monotonic()
         self._warned = {one: at for one, at in self._warned.items() if now < at + _QUIET}
         if text not in self._warned and len(self._warned) < 20:
