@@ -289,6 +289,15 @@ def loses_power(adapter: object) -> bool:
 
 
 @runtime_checkable
+class ZerosAdapter(Protocol):
+    """An adapter whose files can end in zeros after a power loss. Needs `Control.SCHEDULED`."""
+
+    @property
+    def zeros(self) -> bool:
+        """True to also let a file keep the size that a lost write gave it."""
+
+
+@runtime_checkable
 class LostAnswerAdapter(Protocol):
     """An adapter that says if a server's answers can be lost. Needs `Control.SCHEDULED`."""
 

@@ -38,6 +38,7 @@ PUBLIC = {
             "the optional methods of adapters and sessions",
             "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
             " JudgesProperty KeyedAdapter ListsEffects LostAnswerAdapter PowerLossAdapter"
+            " ZerosAdapter"
             " ReportsEffects"
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",

@@ -36,8 +36,9 @@ EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it c
 
 _PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
 _FAULT = (
-    "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION (unsynced writes"
-    " are lost), kill=FUNCTION, loss or lost-answer[=FUNCTION] (to a commit)."
+    "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION (a loss of"
+    " power), zeros (at a file's end, with crash), kill=FUNCTION, loss or"
+    " lost-answer[=FUNCTION] (to a commit)."
 )
 _WITH = "Install this release of a library in a separate folder, and run on it."
 _DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."

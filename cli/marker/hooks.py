@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from . import restart
-from .kinds import FINDING, is_async
+from .kinds import FINDING, NOTES, is_async
 
 MARKER = "interleave"
 _LATER = pytest.StashKey[dict[pytest.Item, int]]()
@@ -99,12 +99,14 @@ def _share(item: pytest.Item) -> float:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """With `--interleave`, list the tests by what was found, the gravest first."""
+    """Print each note once. With `--interleave`, list the tests by finding, the gravest first."""
+    reports = [report for some in terminalreporter.stats.values() for report in some]
+    for note in sorted({note for report in reports for note in getattr(report, NOTES, ())}):
+        terminalreporter.line(f"note of Quorate: {note}")
     if not terminalreporter.config.getoption("interleave"):
         return
     from ...api.judging.schedules import KINDS, NOTHING, RACE
 
-    reports = (report for some in terminalreporter.stats.values() for report in some)
     found = {report.nodeid: told for report in reports if (told := getattr(report, FINDING, None))}
     terminalreporter.section("schedules of Quorate")
     for kind in KINDS:

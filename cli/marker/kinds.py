@@ -6,6 +6,8 @@ import inspect
 
 import pytest
 
+NOTES = "quorate_notes"
+"""The attribute of a report with the limits that pytest's summary names."""
 FINDING = "quorate_finding"
 """The attribute of a report with the kind of finding, the reason, and the number of runs."""
 

@@ -78,6 +78,8 @@ class InterleavedTest:
         judged = self._judged
         finding = judged and (judged.kind, plain(judged.reason), judged.found.schedules)
         setattr(main[0], kinds.FINDING, finding)
+        notes = [str(limit) for limit in self._doubts if limit.kind is OmissionKind.NO_ZEROS]
+        setattr(main[0], kinds.NOTES, notes)
         for report in reports:
             item.ihook.pytest_runtest_logreport(report=report)
         item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)

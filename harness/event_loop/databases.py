@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache, partial
@@ -15,12 +16,13 @@ from .resources import Point, PointKind
 from .scheduler import HostDied, Scheduler, TaskGroup, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
-from .threaded.threads import current_group
+from .threaded.threads import current_group, local
 
 SQLITE = "sqlite"
 _FACTORY = 4  # the position of that argument of `connect`, after the database
 _SUFFIXES = "", "-journal", "-wal", "-shm"
 _SYNCHRONOUS = "OFF", "NORMAL"  # the levels below FULL
+_OTHER_BINDINGS = "apsw", "pysqlite3", "sqlcipher3", "sqlean"  # Each may bring its own SQLite.
 
 
 class SqliteDatabases:
@@ -39,15 +41,21 @@ class SqliteDatabases:
         self._readers = WeakSet[Any]()
         self.watchers: dict[TaskGroup, CommitWatcher] = {}
         """The transactions of each host in the step that is watched, or was watched last."""
-        self._is_watching = False
-        self._is_announced = False
+        self._has_no_steps = loop.files.is_on and loop.scheduler.chooser.schedule.rules > 1
+        """True if faults name the hosts. No step ends then, so a point follows each commit too."""
+        self._is_watching = self._has_no_steps
+        self._announced: set[object] = set()
+        """The threads whose next commit has had its point."""
+        self._has_blobs = False
+        self._committed: set[tuple[TaskGroup, object]] = set()
+        """The hosts and threads with a commit that no point has followed yet."""
         self._unseen: dict[str, None] = {}
         self._unsynced: dict[str, None] = {}
 
     def watch(self, *, is_on: bool) -> None:
         """See `Resource`."""
         self._is_watching = is_on
-        self._is_announced = False
+        self._announced.clear()
         if is_on:
             self.watchers = {}
 
@@ -62,26 +70,53 @@ class SqliteDatabases:
     def _before_statement(self, host: TaskGroup, connection: Any, commits: bool) -> None:
         if host.dead:
             raise HostDied
+        if self._has_no_steps:
+            self._after_commit(host, connection)
         if not commits:
             return
         text = f"before a commit to SQLite ({self._loop.files.line()})"
         point = Point(PointKind.COMMIT, SQLITE, text)
         self._loop.hosts.announce(host, point)
-        self._is_announced = True
+        self._announced.add(local.thread)
+        if not self._has_no_steps:
+            self._note_setting(connection)
+        else:  # A connection that is older than the run reports nothing, and nor does a backup.
+            self._committed.add((host, local.thread))
+
+    def _after_commit(self, host: TaskGroup, connection: Any) -> None:
+        if (host, local.thread) in self._committed:
+            self._committed.remove((host, local.thread))
+            self._note_setting(connection)
+            text = f"after a commit to SQLite ({self._loop.files.line()})"
+            self._loop.hosts.announce(host, Point(PointKind.COMMIT, SQLITE, text))
+
+    def failed(self) -> None:
+        """Note that a method has raised. Raises HostDied if a crash has closed its connection."""
+        if self._has_no_steps and (host := current_group()) is not None:
+            self._committed.discard((host, local.thread))
+            if host.dead:
+                raise HostDied
+
+    def _note_setting(self, connection: Any) -> None:
         if setting := _unsafe_setting(connection):
             self._unsynced.setdefault(setting)
 
     def opened(self, path: str) -> None:
         """Note the file of a connection whose commits are all reported to `committed`."""
         name = os.path.basename(path)
-        self._loop.files.delegated.update(name + suffix for suffix in _SUFFIXES)
+        if sys.modules.keys().isdisjoint(_OTHER_BINDINGS):
+            self._loop.files.disk.delegated.update(name + suffix for suffix in _SUFFIXES)
 
     def committed(self) -> None:
         """Note a commit that SQLite itself reports. No point may have come before it."""
-        if self._is_watching and self._loop.hosts.owner(SQLITE) is not None:
-            if not self._is_announced:
-                self._unseen[f"a commit to SQLite ({self._loop.files.line()})"] = None
-            self._is_announced = False
+        if not self._is_watching or (host := self._loop.hosts.owner(SQLITE)) is None:
+            return
+        gets_a_point = self._has_no_steps and not self._has_blobs  # at the end of its statement
+        if local.thread not in self._announced and not gets_a_point:
+            self._unseen[f"a commit to SQLite ({self._loop.files.line()})"] = None
+        self._announced.discard(local.thread)
+        if self._has_no_steps:
+            self._committed.add((host, local.thread))
 
     def connect(self, real: Any, database: Any, *args: Any, **options: Any) -> Any:
         """`sqlite3.connect`. A database in memory outlasts its host, since it stands for a file."""
@@ -102,15 +137,18 @@ class SqliteDatabases:
         return connection
 
     def note(self, subject: Any, result: object) -> None:
-        """Remember what a method of a connection or a cursor has left unfinished."""
+        """Note what a method of a connection or a cursor has left unfinished. Raises HostDied."""
         sqlite = sqlite_module()
         if isinstance(result, sqlite.Cursor | sqlite.Blob):
             self._readers.add(result)
+            self._has_blobs |= isinstance(result, sqlite.Blob)
         connection = subject.connection if isinstance(subject, sqlite.Cursor) else subject
         if not is_in_transaction(connection):
             self._borrowed.pop(connection, None)
         elif (host := current_group()) and host.is_called and connection not in self._owners:
             self._borrowed.setdefault(connection, host)
+        if self._has_no_steps and (host := current_group()) is not None:
+            self._after_commit(host, connection)
 
     def _readers_of(self, connection: Any) -> list[Any]:
         return [x for x in self._readers if any(y is connection for y in gc.get_referents(x))]

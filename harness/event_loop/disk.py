@@ -6,6 +6,7 @@ The files are real, and have a copy in memory. A crash rewrites them from it.
 2. A lost change takes with it the later ones that build on it. So a file loses a tail and never has
    a hole, and a rename is atomic. All other changes are independent.
 3. A change lasts if somebody else has built on it, since their machine has not crashed.
+4. If zeros are asked for, a file can keep the size that lost writes gave it.
 """
 
 from __future__ import annotations
@@ -13,14 +14,16 @@ from __future__ import annotations
 import os
 import shutil
 import stat
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import NamedTuple
 
 from ...support.plurals import counted
 
 Place = tuple[int, str]
 """The number of a folder and a name in it, which are the same in each run."""
+_SQLITE_HEADER = b"SQLite format 3\0"
 
 
 @dataclass(eq=False)
@@ -63,6 +66,9 @@ class Change:
     host: object = None
     key: str = ""
 
+    def __post_init__(self) -> None:
+        self.folders = {self.inode.parent} if self.inode.parent else set()
+
 
 @dataclass(eq=False)
 class Write(Change):
@@ -102,6 +108,13 @@ class Naming(Change):
             self.touched |= {ancestor for folder in self.folders for ancestor in folder.lineage()}
 
 
+class Loss(NamedTuple):
+    """The words for a lost change, and the number of zeros that it has left in its file."""
+
+    text: str
+    zeros: int
+
+
 class Disk:
     """The files and folders of a run. `unfollowed` has those that changed behind its back."""
 
@@ -109,6 +122,8 @@ class Disk:
         self.inodes: dict[tuple[int, int], Inode] = {}
         self.unsynced: list[Change] = []
         self.unfollowed: dict[str, None] = {}
+        self.delegated: set[str] = set()
+        """The names of the files whose commits and syncs another resource reports."""
         self._roots: list[Inode] = []
         self._folders = 0
 
@@ -207,14 +222,27 @@ class Disk:
             names = set(os.listdir(path))
             for name in sorted(names.symmetric_difference(inode.entries)):
                 if name not in names:
-                    self.sync(inode)
-                    del inode.entries[name]
+                    self._drop_name(inode, name)
                 elif not inode.path:
                     self.unfollowed[str(self.load(os.path.join(path, name), inode))] = None
         elif (real := _read(path, inode)) != self.content(inode):
             self.sync(inode)
             inode.data[:] = real
             self.unfollowed[str(inode)] = None
+            if (
+                inode.parent
+                and real.startswith(_SQLITE_HEADER)
+                and inode.name not in self.delegated
+            ):
+                self.sync(inode.parent)  # A SQLite that reports nothing syncs the folder too.
+
+    def _drop_name(self, folder: Inode, name: str) -> None:
+        """Note a removal that was not followed. It may have come with a sync of the folder."""
+        if name in self.delegated:
+            self.settle(lambda x: isinstance(x, Naming) and (folder, name) in x.touched)
+        else:
+            self.sync(folder)
+        del folder.entries[name]
 
     def verify_all(self) -> None:
         """Compare all files and folders with the real ones."""
@@ -232,10 +260,13 @@ class Disk:
                 found.append(change)
         return found
 
-    def lose(self, changes: Sequence[Change], kept: Mapping[str, int]) -> dict[str, str]:
+    def lose(
+        self, changes: Sequence[Change], kept: Mapping[str, int], zeroed: Container[str] = ()
+    ) -> dict[str, Loss]:
         """Keep only so many bytes of the changes with a key in `kept`, and all of the others.
 
-        Return the words for each loss, by key. One that an earlier loss implies is left out.
+        Those with a key in `zeroed` leave zeros, as far as they have made their file longer.
+        Return each loss, by key. One that an earlier loss implies is left out.
         """
         causes: dict[Change, Change] = {}
         contents = {
@@ -250,6 +281,12 @@ class Disk:
                 causes[change] = cause or change
             if isinstance(change, Write) and cause is None and kept.get(change.key) != 0:
                 change.apply(contents[change.inode], kept.get(change.key))
+        losses = {}
+        for first in dict.fromkeys(causes.values()):
+            chain = [change for change in causes if causes[change] is first]
+            is_zeroed = first.key in zeroed and isinstance(first, Write)
+            zeros = _pad(contents[first.inode], chain) if is_zeroed else 0
+            losses[first.key] = Loss(_told(chain, kept[first.key], zeros), zeros)
         self.unsynced = [change for change in self.unsynced if change not in changes]
         paths = self.paths()
         for inode, content in contents.items():
@@ -259,8 +296,7 @@ class Disk:
         for undone in reversed(causes):
             if isinstance(undone, Naming):
                 self._undo(undone)
-        chains = {x: [cause for cause in causes if causes[cause] is x] for x in causes.values()}
-        return {first.key: _told(chain, kept[first.key]) for first, chain in chains.items()}
+        return losses
 
     def _undo(self, change: Naming) -> None:
         source = self._path(change.source)
@@ -333,7 +369,17 @@ def _builds_on(change: Change, earlier: Change, size: int) -> bool:
     return False
 
 
-def _told(chain: list[Change], kept: int) -> str:
+def _pad(content: bytearray, lost: list[Change]) -> int:
+    """Add zeros as far as lost writes reached before any truncation, and return their number."""
+    size = len(content)
+    for change in lost:
+        if not (isinstance(change, Write) and change.data):
+            break
+        content.extend(bytes(max(0, change.offset + len(change.data) - len(content))))
+    return len(content) - size
+
+
+def _told(chain: list[Change], kept: int, zeros: int) -> str:
     change, *later = chain
     fate = f"is torn after {counted(kept, 'byte')}" if kept else "is lost"
     texts = (
@@ -343,5 +389,7 @@ def _told(chain: list[Change], kept: int) -> str:
     if len(later) > 2:
         shown.append(f"{len(later) - 2:,} more")
     more = f", and with it {' and '.join(shown)}" if later else ""
+    if zeros:
+        more += f", which leaves {counted(zeros, 'zero byte')} at the end"
     unsynced = "file" if isinstance(change, Write) else "folder"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"

@@ -13,8 +13,9 @@ from typing import Any
 
 from ...support.annotations import signature_of
 from .frames import await_stack, innermost_line, is_own
+from .machines import Machines
 from .plain_hosts import as_host, named
-from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
+from .schedule import CANCEL, CRASH, DEATHS, KILL, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork
 from .threaded.threads import current_group, local
@@ -40,6 +41,7 @@ class FaultTargets:
         self._interrupted: set[TaskGroup] = set()  # the lives that ended within their code
         self.downtimes: dict[TaskGroup, float] = {}
         """The hosts that have died, each with the seconds until it starts again."""
+        self.machines = Machines(self._scheduler)
         self._cancelled: set[str] = set()
         self._starting = False
         self.operations = 0
@@ -62,6 +64,7 @@ class FaultTargets:
         self._names(coroutine, CANCEL)
         if not self._names(coroutine, *DEATHS, PARTITION):
             return coroutine
+        self.machines.add(name, coroutine)
         call = _call_of(coroutine)
         coroutine.close()
         life = self._first_life = self._live(call, name, loop)  # it starts as it would without us
@@ -84,9 +87,8 @@ class FaultTargets:
         return as_host(function) if is_host else function
 
     def enter(self, group: TaskGroup, loop: Any) -> None:
-        """Note that a life of a host begins. It inherits what a killed one has not synced."""
-        for change in self._scheduler.files.disk.unsynced if group.name in self._up else ():
-            change.host = group if change.host is self._up[group.name][0] else change.host
+        """Note that a life of a host begins."""
+        self.machines.begin(group, self._up[group.name][0] if group.name in self._up else None)
         self._up[group.name] = group, loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
@@ -107,6 +109,7 @@ class FaultTargets:
             finally:
                 self._hosts.pop(name, None)
             if not group.dead or (life.done() and group not in self._interrupted):
+                self.machines.end(group)
                 return await life
             await asyncio.sleep(self.downtimes[group])
             life = self._live(call, name, life.get_loop())
@@ -188,18 +191,22 @@ class FaultTargets:
 
     def offer_last(self, group: TaskGroup) -> None:
         """Let a host crash as it returns, if it has anything to lose."""
+        self.machines.inherit(group)
         if any(change.host is group for change in self._scheduler.files.disk.unsynced):
             self._offer(group, "as it returns")
 
     def _crash(self, decision: ScheduleDecision, moment: str) -> None:
         group, died = self._up[decision.target]
         self._hosts.pop(group.name, None)
+        if not self.machines.can_lose_power(group):
+            decision = replace(decision, kind=KILL)
         lost = self.loop.hosts.crash(group)
         self.downtimes[group] = decision.seconds
         died.set_result(None)
         text = f"{group.name} dies{moment}{lost}, and is down"
         self._scheduler.take(decision, text)
         if decision.kind == CRASH:
+            self.machines.inherit(group)
             self.loop.hosts.lose_power(group, 0)
 
 

@@ -11,6 +11,7 @@ import tempfile
 import weakref
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -19,9 +20,9 @@ from ...support.plurals import counted
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind
-from .schedule import FORGET, Schedule, ScheduleDecision, mortal_functions
+from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
-from .threaded.threads import actor, local
+from .threaded.threads import actor, current_group, local
 
 FILES = "files"
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
@@ -65,18 +66,19 @@ class FileWatcher:
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
-        self.delegated: set[str] = set()
-        """The names of the files whose writes another resource announces."""
+        self.has_written = False
+        """True once a host has written to a file."""
+        self.tries_zeros = False
+        """True if zeros at a file's end are among the numbered ways to lose power."""
         self._open: dict[int, _Descriptor] = {}
         self._dead: dict[int, _Descriptor] = {}
         self._abandoned: list[Any] = []  # if they were freed, Python would warn
 
     def omissions(self) -> list[str]:
         """Describe the writes that went past the interception."""
-        how = "as by mmap or a C library such as SQLite"
-        return self._unfollowed(list(self.disk.unfollowed), how)
-
-    def _unfollowed(self, names: list[str], how: str) -> list[str]:
+        disk = self.disk
+        names = (name for name in disk.unfollowed if os.path.basename(name) not in disk.delegated)
+        how = "as by mmap or a C library"
         found = [f"{name} was written past `open` and `os`, {how}" for name in names]
         outside = "a host writes outside the folders that the run has made"
         return found + [f"{outside} ({line})" for line in self.outside]
@@ -85,9 +87,11 @@ class FileWatcher:
         """See `Resource`."""
         with unscheduled():
             self.disk.verify_all()
-        names = [x for x in self.disk.unfollowed if os.path.basename(x) not in self.delegated]
         kind = OmissionKind.UNFOLLOWED_WRITE if power_loss else OmissionKind.UNSEEN_WRITE
-        return kind.each(self._unfollowed(names, "as by mmap or a C library"))
+        found = kind.each(self.omissions())
+        if power_loss and self.has_written and not self.tries_zeros:
+            found.append(OmissionKind.NO_ZEROS.of("`zeros = True` in the adapter"))
+        return found
 
     def watch(self, *, is_on: bool) -> None:
         """Forget which files were used. Operations are announced whenever they are followed."""
@@ -122,6 +126,8 @@ class FileWatcher:
             change.host = host
             change.key = self._scheduler.numbered(f"{host.name} change ")
             self.changed.add(change.inode)
+            self.has_written |= isinstance(change, Write)
+            self._loop.faults.machines.note(host, change)
         self.disk.record(change)
 
     def _inode(self, file: Any, folder: int | None = None) -> Inode | None:
@@ -284,6 +290,12 @@ class FileWatcher:
         else:
             real(fd)
 
+    def synced_folder(self, path: str) -> None:
+        """Note that native code has synced a folder. No crash can come within that code."""
+        host = current_group()
+        if not (host and host.dead) and (inode := self._inode(path)) is not None:
+            self.disk.sync(inode)
+
     def sync_all(self, _: Any) -> None:
         """`os.sync`."""
         self._before("the sync of all files", PointKind.SYNC)
@@ -394,6 +406,8 @@ class FileWatcher:
         """The same for some unsynced changes, whoever has made them."""
         exposed = self.exposed(is_wanted)
         ways = list(_ways(exposed))
+        if self.tries_zeros:
+            ways += _ways_with_zeros(exposed)
         chooser = self._scheduler.chooser
         if 0 < way <= len(ways):
             chooser = DelayChooser(Schedule(tuple(ways[way - 1])))
@@ -412,11 +426,12 @@ class FileWatcher:
             for key, decision in chosen.items()
             if decision.kept < max(sizes[key], 1)
         }
+        zeroed = {key for key in kept if chosen[key].kind == ZEROS}
         with unscheduled():
-            told = self.disk.lose(changes, kept)
-        for key, text in told.items():
-            scheduler.digest = hash((scheduler.digest, key, kept[key]))
-            scheduler.take(chosen[key], text)
+            losses = self.disk.lose(changes, kept, zeroed)
+        for key, loss in losses.items():
+            scheduler.digest = hash((scheduler.digest, key, kept[key], loss.zeros))
+            scheduler.take(replace(chosen[key], kind=ZEROS if loss.zeros else FORGET), loss.text)
 
     def end(self) -> None:
         """Close the descriptors that dead hosts have left."""
@@ -484,6 +499,13 @@ def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:
             yield [ScheduleDecision(change.key, FORGET, kept=len(change.data) // 2)]
     if changes[1:]:
         yield [ScheduleDecision(change.key, FORGET) for change in changes]
+
+
+def _ways_with_zeros(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:
+    """The same ways for the writes alone, each with zeros in place of what is lost."""
+    writes = [change for change in changes if isinstance(change, Write) and change.data]
+    for way in _ways(writes):
+        yield [replace(decision, kind=ZEROS) for decision in way]
 
 
 def _shown(entry: Entry) -> str:

@@ -48,7 +48,7 @@ from .servers.sockets import is_remote_server, unresolved
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
-from .sqlite_locks import reporting_commits, sleeping_virtually
+from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
 from .threaded import native, switching, threads
 from .threaded.tracing import untraced
 
@@ -185,6 +185,7 @@ def _install() -> None:
     _replace_native_methods()
     _undo.enter_context(sleeping_virtually())
     _undo.enter_context(reporting_commits())
+    _undo.enter_context(reporting_syncs())
     _undo.enter_context(changing_drivers(_force))
     _undo.callback(pool.close_idle)
     hash_by_number(_set)

@@ -71,6 +71,7 @@ def as_host(function: Callable[..., Any]) -> Callable[..., Any]:
             return function(*args, **options)
         scheduler.faults.met |= names
         name = scheduler.numbered(f"{function_name(function.__qualname__)}#")
+        scheduler.faults.machines.add(name, function)
         return _supervise(scheduler, name, partial(function, *args, **options))
 
     return hosted
@@ -90,6 +91,9 @@ def _supervise(scheduler: Scheduler, name: str, call: Callable[[], Any]) -> Any:
         except BaseException:
             if not group.dead or scheduler.ending is not None:
                 raise
+        finally:
+            if not group.dead:
+                scheduler.faults.machines.end(group)
         threads.wait(scheduler, partial(_has_no_threads, group), None)
         threads.wait(scheduler, lambda: False, scheduler.faults.downtimes[group])
 

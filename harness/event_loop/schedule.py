@@ -11,15 +11,18 @@ from typing import Any, Self
 LATE = "late"
 STALL = "stall"
 SWITCH = "switch"
-FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss", "lost-answer"
-CANCEL, RESET, PARTITION, CRASH, KILL, LOSS, LOST_ANSWER = FAULTS
+FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss", "lost-answer", "zeros"
+CANCEL, RESET, PARTITION, CRASH, KILL, LOSS, LOST_ANSWER, ZEROS = FAULTS
 DEATHS = CRASH, KILL
 """The faults by which a host dies. Only in a crash does its disk FORGET anything."""
 FORGET = "forget"
+DISK_LOSSES = FORGET, ZEROS
+"""The ways to lose an unsynced change. With ZEROS, a file keeps the size that a write gave it."""
 RULES = 2
-"""The version of the rules for threads. Points are numbered, so a schedule keeps its own rules.
+"""The version of the rules for a run. Points are numbered, so a schedule keeps its own rules.
 
 In version 1, native calls and the callbacks of futures are no points, and any call wakes a loop.
+A host does not die at commits to SQLite, and loses only what its own call has changed.
 """
 
 
@@ -77,7 +80,12 @@ class Schedule:
     @property
     def size(self) -> int:
         """The number of decisions. A crash counts as one with its first loss."""
-        return len(self.decisions) - any(decision.kind == FORGET for decision in self.decisions)
+        return len(self.decisions) - self.loses_power
+
+    @property
+    def loses_power(self) -> bool:
+        """True if a crash loses an unsynced change, as no killed process does."""
+        return any(decision.kind in DISK_LOSSES for decision in self.decisions)
 
     def document(self) -> dict[str, Any]:
         """The schedule as JSON."""
@@ -125,6 +133,11 @@ class Schedule:
 def mortal_functions(faults: Iterable[str]) -> list[str]:
     """The names of the functions whose hosts can die."""
     return [name for kind, _, name in (fault.partition("=") for fault in faults) if kind in DEATHS]
+
+
+def crashing_functions(faults: Iterable[str]) -> list[str]:
+    """The names of the functions whose hosts can lose their power."""
+    return [name for kind, _, name in (fault.partition("=") for fault in faults) if kind == CRASH]
 
 
 def duration(seconds: float) -> str:

@@ -130,6 +130,12 @@ class CommitWatcher:
         self._tell(connection, False)
         return real(connection, *args, **options)
 
+    def backup(self, real: Any, connection: Any, target: Any, **options: Any) -> Any:
+        """`backup`, which is one commit to its target."""
+        if isinstance(target, sqlite_module().Connection):
+            self._tell(target, True)
+        return real(connection, target, **options)
+
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
         """`execute`."""
         with self._following(cursor.connection):
@@ -219,7 +225,8 @@ def sqlite_methods() -> Iterator[tuple[type, str, object]]:
         real = vars(connection)[name]
         setter = _routed(real.__set__, CommitWatcher.set_mode)
         yield connection, name, property(real.__get__, setter, real.__delete__)
-    yield connection, "blobopen", _routed(vars(connection)["blobopen"], CommitWatcher.blobopen)
+    for name in ("blobopen", "backup"):
+        yield connection, name, _routed(vars(connection)[name], getattr(CommitWatcher, name))
     for name in ("execute", "executemany", "executescript"):
         yield cursor, name, _routed(vars(cursor)[name], getattr(CommitWatcher, name))
         yield connection, name, _routed(vars(connection)[name], _on_new_cursor)
@@ -235,7 +242,11 @@ def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
         if (scheduler := here.scheduler) is None or not scheduler.files.is_on:
             return real(*args, **options)
         if (watcher := scheduler.databases.watcher()) is not None:
-            result = method(watcher, real, *args, **options)
+            try:
+                result = method(watcher, real, *args, **options)
+            except sqlite_module().Error:
+                scheduler.databases.failed()
+                raise
         else:
             result = real(*args, **options)
         scheduler.databases.note(args[0], result)

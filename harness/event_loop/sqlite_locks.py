@@ -1,4 +1,4 @@
-"""Reaches into SQLite: for its waits, its commits, and the locks of a host that has died.
+"""Reaches into SQLite: for its waits, its commits, its syncs, and the locks of a dead host.
 
 SQLite sleeps through a function of its file system layer, `xSleep`, which is replaced here. So it
 still decides by itself when to wait, for how long, and when waiting would be a deadlock.
@@ -20,6 +20,10 @@ from .threaded import threads
 _Sleep = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
 _CommitHook = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)
 _Extension = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)
+_OpenFolder = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_char_p, ctypes.c_void_p)
+_SetCall = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_char_p, ctypes.c_void_p)
+_GetCall = ctypes.CFUNCTYPE(ctypes.c_void_p, ctypes.c_void_p, ctypes.c_char_p)
+_OPEN_FOLDER = b"openDirectory"  # SQLite opens a file's folder only to sync it.
 _FIRST_SLEEP = 1000  # microseconds
 _LONG_WAIT = 1_000_000  # microseconds
 _waited = threading.local()
@@ -32,6 +36,9 @@ class _FileSystem(ctypes.Structure):
         ("numbers", ctypes.c_int * 3),
         ("pointers", ctypes.c_void_p * 12),
         ("sleep", ctypes.c_void_p),
+        ("more_pointers", ctypes.c_void_p * 3),
+        ("set_system_call", _SetCall),
+        ("get_system_call", _GetCall),
     )
 
 
@@ -130,6 +137,43 @@ def reporting_commits() -> Iterator[None]:
         yield
     finally:
         library.sqlite3_cancel_auto_extension(extension)
+
+
+@cache
+def _sync_reports() -> tuple[Any, Any] | None:
+    """SQLite's default layer, and a system call for it that reports each sync of a folder."""
+    if (found := _file_system()) is None:
+        return None
+    system, _ = found
+    has_calls = system.numbers[0] >= 3 and system.get_system_call  # by the layer's version
+    if not (has_calls and (address := system.get_system_call(ctypes.byref(system), _OPEN_FOLDER))):
+        return None
+    real = _OpenFolder(address)
+
+    def open_folder(file: bytes, descriptor: int) -> int:
+        scheduler = here.scheduler
+        with unscheduled():
+            if scheduler is not None and scheduler.files.is_on:
+                scheduler.files.synced_folder(os.path.dirname(os.fsdecode(file)))
+            return int(real(file, descriptor))
+
+    return system, _OpenFolder(open_folder)
+
+
+@contextmanager
+def reporting_syncs() -> Iterator[None]:
+    """Tell the run's files of each folder that SQLite syncs."""
+    if (found := _sync_reports()) is None:
+        yield
+        return
+    system, open_folder = found
+    layer = ctypes.byref(system)
+    real = system.get_system_call(layer, _OPEN_FOLDER)
+    system.set_system_call(layer, _OPEN_FOLDER, open_folder)
+    try:
+        yield
+    finally:
+        system.set_system_call(layer, _OPEN_FOLDER, real)
 
 
 def is_locked(error: BaseException | None) -> bool:

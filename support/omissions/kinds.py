@@ -227,7 +227,12 @@ class OmissionKind(BaseKind):
     UNSYNCED_COMMIT = (
         _DOUBT,
         "a power loss can undo commits to SQLite, and that was not tried: {}",
-        "use `synchronous = FULL` with a journal on disk, or `power_loss = False` in the adapter",
+        "use `synchronous = FULL` with a journal on disk, or else `kill=` or `power_loss = False`",
+    )
+    NO_ZEROS = (
+        _LIMIT,
+        "zeros at a file's end after a power loss were not tried ({} tries them)",
+        "turn that fault on",
     )
     INFERRED_NODE = (
         _LIMIT,

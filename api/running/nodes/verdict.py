@@ -196,3 +196,5 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.ASSUMED_GUARANTEE.of("clocks in step")
     if tester.system.has_files and not options.power_loss:
         yield OmissionKind.NO_POWER_LOSS.of()
+    elif tester.system.has_files:
+        yield OmissionKind.NO_ZEROS.of("`quorate interleave --fault zeros`")

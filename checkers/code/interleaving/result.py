@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
-from ....harness.event_loop.schedule import Schedule, duration
+from ....harness.event_loop.schedule import Schedule, crashing_functions, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason
 from ....support.earlier_arguments import convert_texts, earlier_arguments
 from ....support.errors import UsageError
@@ -206,6 +206,16 @@ class Interleaving:
         different = counted(self.different, "different schedule")
         return f"{different} in {counted(self.schedules, 'run')}, {self.seconds:.1f} s"
 
+    @property
+    def advice(self) -> str:
+        """The sentence for a failure that needs a loss of power; else empty."""
+        if self.failure is None or not self.failure.schedule.loses_power:
+            return ""
+        names = crashing_functions(self.failure.schedule.faults)
+        kills = ", ".join(f"kill={name}" for name in names)
+        text = "this needs a loss of power; if only the process can die, write"
+        return f"{text} {kills} instead of crash=" if names else ""
+
     def details(self) -> Iterator[str]:
         """The rest of a message, or the tasks that wait."""
         ending = self.ending
@@ -248,6 +258,8 @@ class Interleaving:
             yield from (f"  {line}" for line in told[:20])
             if told[20:]:
                 yield f"  and {len(told) - 20:,} more"
+            if self.advice:
+                yield self.advice
             if failure.rows and (whole or self.needs_lines):
                 yield from ("", *table_lines(failure.rows, width))
 
@@ -290,6 +302,7 @@ class Interleaving:
             "kind": ending and ending.kind.value,
             "details": list(ending.details) if ending else [],
             "decisions": list(failure.told) if failure else [],
+            "advice": self.advice,
             "table": [row._asdict() for row in failure.rows] if failure else [],
             "statements": statements_json(self.statements),
             "schedules": self.schedules,

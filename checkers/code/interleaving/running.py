@@ -15,7 +15,14 @@ from functools import cache
 from typing import Any
 
 from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import CANCEL, Schedule, duration
+from ....harness.event_loop.schedule import (
+    CANCEL,
+    ZEROS,
+    Schedule,
+    crashing_functions,
+    duration,
+    mortal_functions,
+)
 from ....harness.event_loop.scheduler import (
     UNNAMED,
     AbortKind,
@@ -25,6 +32,7 @@ from ....harness.event_loop.scheduler import (
     RunAborted,
 )
 from ....harness.event_loop.threaded import native, switching
+from ....support.omissions import Omission, OmissionKind
 from ....support.stalls import OVERTIME, ending_within
 from ....traces.statements import StatementRow
 from .alarm import BLOCKING, SPINS, Alarm
@@ -81,6 +89,8 @@ class ScheduledRun:
     """True if the error of a connection that a fault has broken ended the program."""
     libraries: frozenset[str] = frozenset()
     """The libraries that have run while there were several threads."""
+    untried: tuple[Omission, ...] = ()
+    """The other things that its crashes could not do to files and to SQLite."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -212,6 +222,7 @@ def run(
         is_overdue=2 * sum(decision.seconds for decision, _ in scheduler.taken)
         >= loop.threads.expired,
         unfollowed=tuple(loop.files.omissions()),
+        untried=tuple(_untried(loop)),
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
         processor_seconds=time.process_time() - used,
@@ -293,6 +304,15 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
         loop.threads.find_unretrieved()
         gc.collect(0)  # a future tells of its unread exception when it is freed
     return False
+
+
+def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
+    faults = loop.scheduler.chooser.schedule.faults
+    power_loss = bool(crashing_functions(faults))
+    if mortal_functions(faults):
+        yield from loop.databases.doubts(power_loss=power_loss)
+    if power_loss and loop.files.has_written and ZEROS not in faults:
+        yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:

@@ -31,7 +31,9 @@ from ....harness.event_loop.schedule import (
     LOST_ANSWER,
     PARTITION,
     RESET,
+    ZEROS,
     Schedule,
+    crashing_functions,
     duration,
 )
 from ....harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
@@ -56,7 +58,7 @@ from .enumeration import (
 from .result import Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
 from .shrinking import shrunk
-from .strategies import strategy
+from .strategies import kills, strategy
 
 T = TypeVar("T")
 
@@ -167,6 +169,8 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
             raise UsageError(
                 f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
             )
+    if ZEROS in faults and not crashing_functions(faults):
+        raise UsageError(f"the fault {ZEROS} needs a loss of power: add crash=FUNCTION")
 
 
 @dataclass
@@ -325,7 +329,7 @@ class _ScheduleSearch:
             text = f"a thread starts at {line}; {how}"
             kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
             tally.omissions[kind.of(text)] = 0
-        for omission in OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed):
+        for omission in (*OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed), *found.untried):
             tally.omissions[omission] = 0
         for address in found.refused:
             text = f"a connection was refused: nothing in the program listens on {address}"
@@ -520,6 +524,10 @@ class _ScheduleSearch:
             if can_be_smaller and not self.isolated:
                 work = partial(self._smaller, best, deadline)
                 best = self._apart(work, deadline.remaining + self.limit)
+            if best.schedule.loses_power and self.plain.faults:
+                work = partial(self._by_a_kill, best, deadline)
+                seconds = deadline.remaining + self.limit
+                best = work() if self.isolated else self._apart(work, seconds)
         if deadline.is_over:
             self.tally.omissions[OmissionKind.UNSHRUNK_FAILURE.of()] = 0
         return best
@@ -541,6 +549,17 @@ class _ScheduleSearch:
                 smaller = self._shrunk(run, may_run)
                 best = min(best, smaller, key=lambda x: len(x.schedule.decisions))
         return best
+
+    def _by_a_kill(self, failed: ScheduledRun, deadline: Deadline) -> ScheduledRun:
+        """Prefer a failure that needs no loss of power, since `kill=` would not make it go away."""
+        for chooser in kills(self.plain, self.first.shape, self.max_delay or MAX_DELAY):
+            if deadline.is_over:
+                break
+            work = partial(self._run, chooser)
+            found = self._apart(work, self.limit) if self.isolated else work()
+            if self._fails(found):
+                return self._shrunk(found, lambda: not deadline.is_over)
+        return failed
 
     def _shrunk(self, failed: ScheduledRun, may_run: Callable[[], bool]) -> ScheduledRun:
         def fails(schedule: Schedule) -> Schedule | None:
@@ -607,7 +626,7 @@ class _ScheduleSearch:
         covered = tally.coverage and replace(tally.coverage, libraries=named, unsearched=unsearched)
         kinds = [fault.partition("=")[0] for fault in self.plain.faults]
         faults = {kind: tally.faults[kind] for kind in kinds}
-        omissions = [omission for omission, runs in tally.omissions.items() if not runs][:_EXAMPLES]
+        omissions = _examples(omission for omission, runs in tally.omissions.items() if not runs)
         if failure is None and obstacle is None:
             omissions = [*self._missed(faults), *omissions]
             if self.isolated:
@@ -617,11 +636,11 @@ class _ScheduleSearch:
             omissions += self._of_servers(faults) if self.is_alone else ()
             omissions += OmissionKind.UNUSED_LIBRARY.each(sorted({*named} - tally.libraries))
             obstacle = tally.escape if self.is_alone else None
-        elif failure is not None:  # where else threads might change no longer matters
+        elif failure is not None:  # what else might have been tried no longer matters
             omissions = [
                 omission
                 for omission in omissions
-                if omission.kind is not OmissionKind.THREAD_SWITCHES
+                if omission.kind not in (OmissionKind.THREAD_SWITCHES, OmissionKind.NO_ZEROS)
             ]
         if self.shared[1] and failure is None:
             omissions.append(INTERRUPTION)
@@ -673,11 +692,9 @@ class _ScheduleSearch:
 
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
         """The runs that could not be judged, and the faults that never struck."""
-        kinds = Counter[BaseKind]()
-        for omission, runs in (+self.tally.omissions).items():
-            kinds[omission.kind] += 1
-            if kinds[omission.kind] <= _EXAMPLES:
-                yield replace(omission, subject=f"{runs:,} of the runs {omission.subject}")
+        for omission in _examples(+self.tally.omissions):
+            runs = self.tally.omissions[omission]
+            yield replace(omission, subject=f"{runs:,} of the runs {omission.subject}")
         for kind, _, function in (fault.partition("=") for fault in self.plain.faults):
             if function and function not in self.tally.functions:
                 why = "sent no statement" if kind == LOST_ANSWER else "was never started as a task"
@@ -685,6 +702,17 @@ class _ScheduleSearch:
                 yield OmissionKind.UNSTARTED_TASK.of(text)
             elif not faults[kind]:
                 yield OmissionKind.UNSTRUCK_FAULT.of(kind)
+
+
+def _examples(omissions: Iterable[Omission]) -> list[Omission]:
+    """The first few of each kind."""
+    kinds = Counter[BaseKind]()
+    found = []
+    for omission in omissions:
+        kinds[omission.kind] += 1
+        if kinds[omission.kind] <= _EXAMPLES:
+            found.append(omission)
+    return found
 
 
 def _text(found: ScheduledRun) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import permutations
 
-from ....harness.event_loop.schedule import LATE, STALL, Schedule, ScheduleDecision
+from ....harness.event_loop.schedule import FORGET, LATE, STALL, ZEROS, Schedule, ScheduleDecision
 from ....support.shrinking import shrink
 
 _ROUND = [digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5)]
@@ -46,6 +46,8 @@ def _simpler(one: ScheduleDecision) -> Iterator[ScheduleDecision]:
     shorter = [seconds for seconds in _ROUND if seconds < one.seconds]
     if one.seconds and (one.turns or one.kind not in (LATE, STALL)):
         yield replace(one, seconds=0.0)
+    if one.kind == ZEROS:
+        yield replace(one, kind=FORGET)
     for kept in range(min(one.kept, 2)):
         yield replace(one, kept=kept)
     for seconds in shorter:

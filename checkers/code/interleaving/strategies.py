@@ -7,13 +7,15 @@ which a time-out fires. So a delay is more often aimed at another event than dra
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from functools import cached_property
 from random import Random
 from typing import NamedTuple
 
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import (
+    CRASH,
     DEATHS,
     FORGET,
     LATE,
@@ -21,6 +23,7 @@ from ....harness.event_loop.schedule import (
     LOST_ANSWER,
     PARTITION,
     STALL,
+    ZEROS,
     Schedule,
     ScheduleDecision,
 )
@@ -28,6 +31,8 @@ from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
 from ....harness.event_loop.servers.faults import ServerUse
 
 _BREAKS = 3  # of connections to servers in a run, by each kind of fault
+_SINGLE_KILLS = 200
+_RANDOM_KILLS = 40
 _CRASHES = 4  # in a run, after which none comes within a turn
 
 
@@ -47,6 +52,8 @@ class RandomDelayChooser(DelayChooser):
     """Delays each event, timer and turn with a chance. All delays together stay within `budget`."""
 
     loop: SimulatedLoop
+    keeps_power = False
+    """True if crashes lose nothing that a kill would keep."""
 
     def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule)
@@ -59,7 +66,7 @@ class RandomDelayChooser(DelayChooser):
         self.of_event = chance.choice((few, few, few, 0.3, 0.7))
         self.of_timer = chance.choice((0, 0, 1, 2, 4)) / (shape.timers + 1)
         self.of_turn = chance.choice((0, 0, 0, 1, 3)) / (shape.turns + 1)
-        self.kinds = [one.partition("=")[0] for one in schedule.faults]
+        self.kinds = [fault.partition("=")[0] for fault in schedule.faults if fault != ZEROS]
         self.of_fault = chance.choice((0, 1, 1, 1, 2, 4)) / (shape.turns + 1) * bool(self.kinds)
         self.of_loss = chance.choice((0, few / 2, 0.1)) * (LOSS in self.kinds)
         self.free = 6 * (shape.events + shape.timers) + 10
@@ -151,12 +158,16 @@ class RandomDelayChooser(DelayChooser):
 
     def losses(self, changes: Mapping[str, int]) -> list[ScheduleDecision]:
         """See `DelayChooser`. It loses nothing, all, or some; a write may be torn."""
-        chance, found = self.chance, []
+        if self.keeps_power:
+            return []
+        chance = self.chance
+        found = []
+        kind = ZEROS if ZEROS in self.schedule.faults and chance.random() < 0.5 else FORGET
         share = chance.choice((0, 1, 0.5, 1 / len(changes), 1 / len(changes)))
         for key, size in changes.items():
             if chance.random() < share:
                 kept = chance.choice((0, chance.choice((1, size - 1, chance.randint(0, size)))))
-                found.append(ScheduleDecision(key, FORGET, kept=kept if 0 < kept < size else 0))
+                found.append(ScheduleDecision(key, kind, kept=kept if 0 < kept < size else 0))
         return found
 
     def _aimed(self) -> float:
@@ -211,3 +222,25 @@ def strategy(schedule: Schedule, shape: BaselineRunSize, budget: float) -> Rando
     """The chooser for a seed: one in three goes by priorities."""
     by_priority = Random(schedule.seed).random() < 1 / 3 and shape.events > 1
     return (PriorityDelayChooser if by_priority else RandomDelayChooser)(schedule, shape, budget)
+
+
+class _SingleKill(DelayChooser):
+    """Lets a host die once, after so many operations of the run, and lose nothing."""
+
+    def __init__(self, schedule: Schedule, operations: int) -> None:
+        super().__init__(schedule)
+        self._left = operations + 1
+
+    def operation(self, key: str, host: str) -> ScheduleDecision | None:
+        self._left -= 1
+        return None if self._left else ScheduleDecision(key, CRASH, target=host)
+
+
+def kills(plain: Schedule, shape: BaselineRunSize, budget: float) -> Iterator[DelayChooser]:
+    """Choosers whose crashes keep the power: one for each operation, and then random ones."""
+    for operations in range(min(shape.operations, _SINGLE_KILLS)):
+        yield _SingleKill(plain, operations)
+    for number in range(_RANDOM_KILLS):
+        chooser = strategy(replace(plain, seed=plain.seed + number), shape, budget)
+        chooser.keeps_power = True
+        yield chooser

@@ -48,6 +48,8 @@ PLAIN = (
     "the marker interleave takes only",
     "unknown library 'no_such_library'",
     "the file was not synced",
+    "write kill=count_up",
+    "note of Quorate: zeros at a file's end",
 )
 RARE = "1 skipped", "typo was never started as a task", " is cancelled (", " is preempted ("
 

@@ -246,9 +246,12 @@ class CrashTester(CaseRunner):
         return probe or StepProbe(inferred=InferredNode())
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
-        if ending.data is not None:
-            return ending.text
-        return f"{ending.text}, after {case.fault_text} within {step_text(case.steps[0])}"
+        text = ending.text
+        if ending.data is None:
+            text += f", after {case.fault_text} within {step_text(case.steps[0])}"
+        if case.loss:
+            text += "; this run needs a loss of power, which `power_loss = False` turns off"
+        return text
 
     # -- in the workers ----------------------------------------------------------------------------
 

@@ -19,6 +19,7 @@ from .....harness.adapter import (
     ConcurrentAdapter,
     NondeterministicStep,
     StepRefused,
+    ZerosAdapter,
     is_threaded,
     loses_power,
 )
@@ -151,6 +152,7 @@ class CaseRunner(ABC):
         loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
         if case.fault == CRASH:
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
+            loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))

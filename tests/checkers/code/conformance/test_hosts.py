@@ -158,6 +158,24 @@ def test_a_reply_that_dies_with_an_inferred_node_is_a_doubt(tested, service, is_
     assert ("unheard_reply" in kinds(found)) is is_early, found
 
 
+@pytest.mark.parametrize("hosts", [True, *when_deep(False)])
+def test_an_adapter_asks_for_zeros_or_is_told_that_they_were_not_tried(quorate, tested, hosts):
+    status, found, _ = tested("TrustsItsSize", hosts=hosts)
+    assert (status, "no_zeros" in {limit["kind"] for limit in found["limits"]}) == (0, True)
+    status, found, _ = tested("SkipsZeros", hosts=hosts, zeros=True)
+    assert (status, "no_zeros" in json.dumps(found)) == (0, False)
+    _, found, wrong = tested("TrustsItsSize", hosts=hosts, zeros=True)
+    assert "`power_loss = False`" in reason(found)
+    again = quorate("replay", found["groups"][0]["trace"], "--against", wrong)
+    assert (again.status, "1 zero byte at the end" in " ".join(again.out.split())) == (1, True)
+
+
+@pytest.mark.parametrize("hosts", [True, *when_deep(False)])
+def test_the_name_of_a_database_lasts_once_sqlite_has_synced_its_folder(tested, hosts):
+    status, found, _ = tested("MakesItsDatabase", hosts=hosts)
+    assert (status, kinds(found)) == (0, set()), found["groups"]
+
+
 def test_points_beyond_the_limit_are_a_doubt(tested, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
     _, found, _ = tested("CommitsVeryOften")

@@ -250,7 +250,7 @@ def test_writes_that_cannot_be_followed_are_named_and_stay(tmp_path):
     left, found = after_a_crash(work, Forgetful())
     assert (left["old"], bool(left["db"])) == (b"m123", True)
     assert (tmp_path / "outside").read_text() == "kept"
-    assert [one.split()[0] for one in found.unfollowed] == ["db", "old", "a"]
+    assert [one.split()[0] for one in found.unfollowed] == ["old", "a"]
 
 
 def at_random(chance, folder, steps):
@@ -310,6 +310,7 @@ def force_entries(folder, acknowledged, _):
 def test_our_own_log_loses_nothing(monkeypatch):
     monkeypatch.setattr(storage, "_SLACK", 50)  # so that it is also rewritten
     assert failure(partial(on_a_host, force_entries), RUNS) is None
+    assert failure(partial(on_a_host, force_entries), RUNS, (*FAULTS, "zeros")) is None
     monkeypatch.setattr(storage, "sync_folder", lambda _: None)
     assert "AssertionError" in failure(partial(on_a_host, force_entries), 1000)
 
@@ -352,4 +353,4 @@ def test_sqlite_still_gives_up_and_still_refuses_to_deadlock():
 def test_a_dead_host_has_no_locks_in_sqlite():
     found = list(runs(durable.restarts_with_database, by_depth(5, 300), ("crash=with_database",)))
     assert [one.ending for one in found if one.ending] == []
-    assert any("SQLite" in text for one in found for text in one.unfollowed)
+    assert not any(run.unfollowed or run.untried for run in found)

@@ -140,3 +140,8 @@ class TestLeak:
 @pytest.mark.interleave(faults=["crash=count_up"], schedules=300, workers=1, time_limit=600)
 def test_unsynced_file_in_tmp_path_failed(tmp_path):
     durable.count_up(tmp_path, [], "no sync")
+
+
+@pytest.mark.interleave(faults=["crash=count_up"], schedules=8, workers=1, time_limit=600)
+def test_synced_file_in_tmp_path_passed(tmp_path):
+    durable.count_up(tmp_path, [], "")

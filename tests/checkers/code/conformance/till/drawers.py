@@ -199,6 +199,32 @@ class UnsyncedFile(SyncedFile):
     def sync(self, path): ...
 
 
+class TrustsItsSize(SyncedFile):
+    """A log that takes any byte for a record."""
+
+    def records(self):
+        path = self.folder / "log"
+        return path.read_bytes() if path.exists() else b""
+
+    async def start(self):
+        assert set(self.records()) <= set(b"m")
+
+    def totals(self):
+        moves = self.records().count(b"m")
+        return {"left": self.store.data["left"] - moves, "right": self.store.data["right"] + moves}
+
+    async def write(self):
+        with open(self.folder / "log", "ab") as log:
+            log.write(b"m")
+        self.sync(self.folder / "log")
+        self.sync(self.folder)
+
+
+class SkipsZeros(TrustsItsSize):
+    def records(self):
+        return super().records().replace(b"\0", b"")
+
+
 class WritesInPlace(UnsyncedFile):
     async def write(self):
         old, path = self.totals(), self.folder / "totals"
@@ -253,6 +279,12 @@ class OneCommit(OneWrite):
         with self.db:
             self.add("left", -1)
             self.add("right", 1)
+
+
+class MakesItsDatabase(OneCommit):
+    async def start(self):
+        (self.folder / "db").touch(0o600)
+        await super().start()
 
 
 class TwoCommits(OneCommit):
