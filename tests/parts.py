@@ -53,7 +53,8 @@ INTERPRETER = (
     (
         "harness support checkers/code/conformance/test_crashes.py"
         " checkers/code/conformance/test_commits.py checkers/code/interleaving/test_seen.py"
-        " checkers/code/interleaving/test_threads.py checkers/code/interleaving/test_points.py"
+        " checkers/code/interleaving/test_threads.py"
+        " checkers/code/interleaving/reduction checkers/code/interleaving/test_points.py"
         " checkers/code/interleaving/test_waking.py"
     ),
     "api/functions/test_callers.py api/notebook",

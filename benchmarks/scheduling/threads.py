@@ -1,23 +1,24 @@
 """Races between threads and their repairs, under `quorate interleave` and under frontrun.
 
-`python -m quorate.benchmarks.scheduling.threads`. frontrun takes part if it is installed. Both get
-the same workers and their default settings, but for a limit on the time.
+`python -m quorate.benchmarks.scheduling.threads [SECONDS]`. frontrun takes part if it is installed.
+Both get the same workers and their default settings, but for a limit on the time.
 """
 
 from __future__ import annotations
 
 import importlib
+import json
+import os
 import queue
 import shutil
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...checkers.code.interleaving import interleave
 
@@ -33,6 +34,7 @@ class Shop:
         self.sale: AbstractContextManager[Any] = threading.Lock() if is_right else nullcontext()
         self.copies = queue.Queue[int]()
         self.copies.put(1)
+        self.visits = 0
 
 
 def bare(shop: Shop) -> None:
@@ -80,61 +82,107 @@ def in_other_order(shop: Shop) -> None:
         pass
 
 
+def in_turn(shop: Shop) -> None:
+    """Count a visit under the lock."""
+    with shop.lock:
+        shop.visits += 1
+
+
+def twice_in_turn(shop: Shop) -> None:
+    """Count two visits."""
+    in_turn(shop)
+    in_turn(shop)
+
+
+def apart(_: Shop) -> None:
+    """Visit a shop that no other thread knows."""
+    twice_in_turn(Shop(True))
+
+
 Workers = list[Callable[[Shop], None]]
-CASES: dict[str, Workers] = {
+RACES: dict[str, Workers] = {
     "bare check-then-act": [bare, bare],
     "split lock": [split_lock, split_lock],
     "split lock in a pool": [in_a_pool],
     "emptied queue": [from_a_queue, from_a_queue],
     "opposite order": [in_order, in_other_order],
 }
+CASES: dict[str, Workers] = {
+    **RACES,
+    "four threads, one lock": [split_lock] * 4,
+    "three threads, five turns at a lock": [in_order, twice_in_turn, twice_in_turn],
+    "three threads that share nothing": [bare, apart, apart],
+}
 
 
-def ours(workers: Workers, is_right: bool) -> str:
-    """The verdict of Quorate."""
+class Measurement(NamedTuple):
+    """A search. The seconds are those of the processor, with those of child processes."""
+
+    verdict: str
+    runs: int
+    seconds: float
+
+    def __str__(self) -> str:
+        return f"{self.verdict}, {self.runs:,}, {self.seconds:.2f} s"
+
+
+def _processor_seconds() -> float:
+    return sum(os.times()[:4])
+
+
+def ours(workers: Workers, is_right: bool, *, lines: bool, seconds: float) -> Measurement:
+    """The search of Quorate. Its runs include the one without delays."""
 
     def program() -> None:
         shop = Shop(is_right)
-        threads = [threading.Thread(target=one, args=(shop,)) for one in workers]
-        for one in threads:
-            one.start()
-        for one in threads:
-            one.join()
+        threads = [threading.Thread(target=worker, args=(shop,)) for worker in workers]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
         assert len(shop.sold) == 1
 
-    found = interleave(program, workers=1, time_limit=SECONDS)
-    if found.coverage is None:
-        return f"{found.verdict}, run {found.schedules:,}, {found.seconds:.2f} s"
-    return f"{found.verdict}, preemptions: {found.coverage.preemptions}, {found.schedules:,} runs"
+    began = _processor_seconds()
+    found = interleave(program, workers=1, time_limit=seconds, lines=lines)
+    is_exhausted = found.coverage is not None and found.coverage.is_exhausted
+    verdict = "all orders" if is_exhausted else str(found.verdict)
+    return Measurement(verdict, found.schedules, _processor_seconds() - began)
 
 
-def under_frontrun(name: str, is_right: bool) -> str:
-    """The verdict of frontrun. The process must have been started by its command."""
-    frontrun, began = importlib.import_module("frontrun"), time.perf_counter()
-    found = frontrun.explore(
-        partial(Shop, is_right), CASES[name], lambda x: len(x.sold) == 1, total_timeout=SECONDS
+def under_frontrun(name: str, is_right: bool, seconds: float) -> None:
+    """Print the search of frontrun. The process must have been started by its command."""
+    explore = importlib.import_module("frontrun").explore
+    began = _processor_seconds()
+    found = explore(
+        partial(Shop, is_right), CASES[name], lambda x: len(x.sold) == 1, total_timeout=seconds
     )
     verdict = {True: "holds", False: "failed", None: "inconclusive"}[found.property_holds]
-    return f"{verdict}, run {found.num_explored:,}, {time.perf_counter() - began:.2f} s"
+    print(json.dumps([verdict, found.num_explored, _processor_seconds() - began]))
 
 
-def theirs(name: str, is_right: bool) -> str:
-    """The verdict of frontrun, from a process of its own."""
+def theirs(name: str, is_right: bool, seconds: float) -> Measurement | None:
+    """The search of frontrun, in a process of its own; None if it is not installed."""
     if (command := shutil.which("frontrun")) is None:
-        return "not installed"
-    code = f"import {__spec__.name} as cases; print(cases.under_frontrun({name!r}, {is_right}))"
+        return None
+    code = f"import {__spec__.name} as cases; cases.under_frontrun{name, is_right, seconds}"
     words = [command, sys.executable, "-c", code]
-    ran = subprocess.run(words, capture_output=True, text=True, timeout=20 * SECONDS, check=False)
-    return (ran.stderr if ran.returncode else ran.stdout).strip().rpartition("\n")[2]
+    ran = subprocess.run(words, capture_output=True, text=True, timeout=20 * seconds, check=True)
+    return Measurement(*json.loads(ran.stdout.splitlines()[-1]))
 
 
 def main() -> None:
-    """Print a table."""
-    print("| program | `quorate interleave` | frontrun |\n| --- | --- | --- |")
+    """Print a table of verdicts, runs and times."""
+    seconds = float(sys.argv[1]) if sys.argv[1:] else SECONDS
+    print("| program | `quorate interleave` | with `--lines` | frontrun | ratio of runs |")
+    print("| --- | --- | --- | --- | --- |")
     for name, workers in CASES.items():
-        for is_right in (False, True):
-            peer = theirs(name, is_right)
-            print(f"| {name}{', repaired' * is_right} | {ours(workers, is_right)} | {peer} |")
+        for is_right in (False, True) if name in RACES else (True,):
+            title = f"{name}, repaired" if is_right and name in RACES else name
+            usual = ours(workers, is_right, lines=False, seconds=seconds)
+            by_lines = ours(workers, is_right, lines=True, seconds=seconds)
+            peer = theirs(name, is_right, seconds)
+            ratio = f"{max(usual.runs, by_lines.runs) / peer.runs:.1f}" if peer else ""
+            print(f"| {title} | {usual} | {by_lines} | {peer or 'not installed'} | {ratio} |")
 
 
 if __name__ == "__main__":

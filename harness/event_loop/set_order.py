@@ -53,6 +53,11 @@ def number_module(module: ModuleType) -> None:
         _number(classes, _reachable_instances(module, classes), setattr)
 
 
+def has_number(instance: object) -> bool:
+    """True if an object has been given its hash."""
+    return id(instance) in _hashes
+
+
 def _has_no_own_hash(cls: Any) -> bool:
     return cls.__hash__ is object.__hash__ or isinstance(
         getattr_static(cls, "__hash__"), partialmethod

@@ -9,7 +9,7 @@ import random
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
@@ -40,6 +40,7 @@ from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
 Program = Callable[[], Awaitable[Any]]
+Observation = Callable[[SimulatedLoop], AbstractContextManager[object]]
 
 _PASS = 16
 """The turns of the loop that a pass through the threads of a plain function counts as."""
@@ -159,11 +160,12 @@ def run(
     spin: float = math.inf,
     usual: set[str] | None = None,
     blocking: float = BLOCKING,
+    within: Observation = nullcontext,
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
     `patience` is in turns, `limit` in real seconds, `spin` and `blocking` as for `Alarm`, and
-    `usual` as in `SimulatedLoop`.
+    `usual` as in `SimulatedLoop`. The program runs `within` a context that is made of the loop.
     """
     began = time.perf_counter()
     used = time.process_time()
@@ -187,6 +189,7 @@ def run(
             contexts.enter_context(table.recording())
         if preemptive:
             contexts.enter_context(_preempting(loop))
+        contexts.enter_context(within(loop))
         try:
             is_cut_short = _to_the_end(loop, program)
         except Deadlocked:

@@ -47,16 +47,10 @@ from ....support.processes import ProcessDied, ProcessPool
 from ....support.stalls import OVERTIME, WorkerStalled
 from ....support.system import usable_cores
 from .alarm import BLOCKING, BLOCKS, SPINS
+from .alternation import AlternatingSearch
 from .coverage import ThreadCoverage
-from .enumeration import (
-    PREEMPTIONS,
-    ChoiceRecorder,
-    RandomSwitcher,
-    ThreadChoice,
-    ThreadEnumeration,
-)
 from .result import Interleaving, SavedSchedule
-from .running import Program, ScheduledRun, run
+from .running import Observation, Program, ScheduledRun, run
 from .shrinking import shrunk
 from .strategies import kills, strategy
 
@@ -71,8 +65,8 @@ _PATIENT = 1.0
 _EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
 _SPIN = 0.1  # seconds without a turn after which a run is suspected to spin
+_RECORDING = 2.0  # further seconds for a run whose steps are recorded
 _OTHERS = 200  # seeds with which a smaller failure is looked for
-_BY_CHANCE = range(24, 324)  # the enumerated runs that one with random switches follows
 _MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
 _GRACE = OVERTIME + 2  # seconds that a process gets beyond its runs' own limits
 _FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
@@ -245,7 +239,9 @@ class _ScheduleSearch:
         """The real seconds for one run."""
         return 10 * self.limit + 30 if traced else self.limit
 
-    def _run(self, chooser: DelayChooser, *, traced: bool = False) -> ScheduledRun:
+    def _run(
+        self, chooser: DelayChooser, *, traced: bool = False, within: Observation | None = None
+    ) -> ScheduledRun:
         limit = self._limit(traced=traced)
         found = run(
             self.program,
@@ -254,7 +250,8 @@ class _ScheduleSearch:
             limit=limit,
             traced=traced,
             preemptive=self.preemptive,
-            spin=self.spin,
+            spin=self.spin + _RECORDING if within else self.spin,
+            within=within or nullcontext,
             usual=self.usual,
             blocking=BLOCKING + 2 * self.first.seconds,
         )
@@ -437,30 +434,26 @@ class _ScheduleSearch:
         return tally.failed
 
     def _enumerate(self, deadline: Deadline, most: float) -> _ScheduleBatchResult:
-        def attempt(schedule: Schedule) -> tuple[ScheduledRun, list[ThreadChoice]]:
-            def work() -> tuple[ScheduledRun, list[ThreadChoice]]:
-                return self._run(recorder := ChoiceRecorder(schedule)), recorder.choices
-
+        def apart(work: Callable[[], T]) -> T:
             return self._apart(work, self.limit) if self.isolated else work()
 
+        def is_early() -> bool:
+            return tally.runs < most / 2 and deadline.elapsed < deadline.remaining
+
         tally = _ScheduleBatchResult()
-        bound = self.preemptions
-        orders = ThreadEnumeration(self.plain, PREEMPTIONS if bound is None else bound)
-
-        def runs() -> Iterator[ScheduledRun]:
-            for number, found in enumerate(orders.runs(attempt)):
-                yield found
-                if bound is None and found.ending is None and number in _BY_CHANCE:
-                    work = partial(self._run, RandomSwitcher(self.plain, number))
-                    yield self._apart(work, self.limit) if self.isolated else work()
-
-        for found in runs() if most >= 1 else ():
+        orders = AlternatingSearch(self.plain, self.preemptions, self._run, apart)
+        has_server = self.first.shape.servers.is_connected
+        runs = orders.bounded_runs() if has_server else orders.runs(is_early)
+        for found in runs if most >= 1 else ():
             if found.ending is None or found.ending.kind is not AbortKind.OUT_OF_TIME:
                 self._count(tally, found)
             self.shared[0] = tally.runs
             if tally.failed or self.shared[1] or deadline.is_over or tally.runs + 1 > most:
                 break
         tally.coverage = orders.coverage
+        if orders.obstacle and not tally.failed:
+            text = f"equivalent orders of the threads were not skipped: {orders.obstacle}"
+            tally.omissions[OmissionKind.SAMPLE.of(text)] = 0
         return tally
 
     def _at_once(self, first: ScheduledRun, ending: AbortReason) -> Interleaving:

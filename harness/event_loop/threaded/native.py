@@ -101,7 +101,7 @@ def call_profiler(outer: Any) -> Callable[[FrameType, str, Any], None]:
 
 
 def _profile(frame: FrameType, event: str, function: Any) -> None:
-    if function is None or event == "return":
+    if event in ("call", "return"):
         return
     owner = function.__self__
     kind = type(owner)

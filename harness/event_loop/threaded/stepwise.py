@@ -37,6 +37,8 @@ class StepwiseOrder:
         self.main = Contender()
         self.watches: dict[Callable[[], float], None] = {}
         """Called before each choice. Each may wake some, and gives its deadline."""
+        self.on_choice: Callable[[Contender, list[Contender]], None] = lambda usual, ready: None
+        """Is told of each choice before the chooser is, also if only one thread is ready."""
         self._chosen: Contender | None = None
         self._choices = 0
 
@@ -97,6 +99,7 @@ class StepwiseOrder:
             self.give_up()
         key = scheduler.numbered(f"{current.label} point ")
         usual = current if goes_on else ready[0]
+        self.on_choice(usual, ready)
         others = {contender.label: contender for contender in ready if contender is not usual}
         decision = scheduler.chooser.switch(key, tuple(others), goes_on) if others else None
         if decision is None or decision.target not in others:

@@ -1,0 +1,6 @@
+"""Tries orders of threads only once if they differ only in independent steps.
+
+`orders` chooses the runs, from the `races` between their `steps`. These three know nothing of
+Python. `recorder` makes the steps of a real run: it follows the calls by the `roles` of their
+functions, and looks up the `effects` of the `instructions` on their `operands`.
+"""

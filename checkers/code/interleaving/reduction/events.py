@@ -1,0 +1,83 @@
+"""Has the interpreter report calls and instructions, beside the trace function that lays points."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from types import CodeType, FrameType
+from typing import Any
+
+from .steps import Irreducible
+
+_monitoring: Any = getattr(sys, "monitoring", None)
+_TOOL = 4  # Python gives this number no purpose.
+
+
+class _OpcodeTracer:
+    """A frame's trace function in Python 3.11. It passes the other events to the one before."""
+
+    def __init__(self, inner: Any, on_instruction: Callable[[FrameType], None]) -> None:
+        self._inner = inner
+        self._on_instruction = on_instruction
+
+    def trace(self, frame: FrameType, event: str, arg: object) -> None:
+        if event == "opcode":
+            self._on_instruction(frame)
+        elif self._inner is not None:
+            self._inner(frame, event, arg)
+
+
+class InterpreterEvents:
+    """Calls a profile function in all threads, and `on_instruction` in followed frames."""
+
+    def __init__(
+        self, profile: Callable[..., None], on_instruction: Callable[[FrameType], None]
+    ) -> None:
+        self._profile = profile
+        self._on_instruction = on_instruction
+        self._monitored: dict[int, CodeType] = {}
+
+    @property
+    def is_intact(self) -> bool:
+        """False if this thread has lost its events, as it does after a RecursionError in one."""
+        return bool(sys.getprofile() and sys.gettrace())
+
+    @contextmanager
+    def reported(self) -> Iterator[None]:
+        """Report the events within this context. Raises Irreducible."""
+        is_taken = _monitoring and _monitoring.get_tool(_TOOL)
+        if is_taken or sys.getprofile() or threading.getprofile():
+            raise Irreducible("a profiler is running")
+        with ExitStack() as undo:
+            if _monitoring:
+                _monitoring.use_tool_id(_TOOL, "quorate")
+                undo.callback(self._stop_monitoring)
+                self._register(lambda *_: self._on_instruction(sys._getframe(1)))
+            # Python 3.11 needs it. Later ones drop a frame's instructions if tracing begins in it.
+            undo.callback(sys.settrace, sys.gettrace())
+            sys.settrace(lambda *_: None)
+            for install in (threading.setprofile, sys.setprofile):
+                undo.callback(install, None)
+                install(self._profile)
+            yield
+
+    def follow(self, frame: FrameType) -> None:
+        """Ask for the instructions of a frame, whenever it is entered or returned to."""
+        if not _monitoring:
+            if type(getattr(frame.f_trace, "__self__", None)) is not _OpcodeTracer:
+                frame.f_trace = _OpcodeTracer(frame.f_trace, self._on_instruction).trace
+                frame.f_trace_opcodes = True
+        elif id(frame.f_code) not in self._monitored:
+            self._monitored[id(frame.f_code)] = frame.f_code
+            _monitoring.set_local_events(_TOOL, frame.f_code, _monitoring.events.INSTRUCTION)
+
+    def _register(self, callback: Callable[[CodeType, int], None] | None) -> None:
+        _monitoring.register_callback(_TOOL, _monitoring.events.INSTRUCTION, callback)
+
+    def _stop_monitoring(self) -> None:
+        for code in self._monitored.values():
+            _monitoring.set_local_events(_TOOL, code, 0)
+        self._register(None)
+        _monitoring.free_tool_id(_TOOL)
