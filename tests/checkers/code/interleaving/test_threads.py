@@ -8,6 +8,7 @@ import pytest
 
 from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.enumeration import ChoiceRecorder, ThreadEnumeration
+from quorate.checkers.code.interleaving.reduction import enumeration as reduced
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness.event_loop import intercepting
@@ -120,7 +121,8 @@ def test_a_search_is_complete_only_if_nothing_but_the_order_varies(name):
     assert any("not every order" in one for one in found.notes) == (name == "with_timer")
 
 
-def test_a_search_that_is_cut_short_states_the_bound_that_it_reached():
+def test_a_search_that_is_cut_short_states_the_bound_that_it_reached(monkeypatch):
+    monkeypatch.setattr(reduced, "can_read_frames", lambda: False)
     found = search(partial(threaded.split_lock, right=True), 12, preemptions=2)
     assert found.coverage.preemptions == 0
     assert any("not every order with up to 2 preemptions" in one for one in found.notes)

@@ -49,7 +49,7 @@ def test_threads_that_share_nothing_have_one_order():
             own = {}
             for number in range(3):
                 own[number] = [number]
-            print("done", index)
+            print("done", index)  # noqa: T201 - it orders nothing
             results[index] = len(own)
 
         together(*[partial(work, index) for index in range(3)])

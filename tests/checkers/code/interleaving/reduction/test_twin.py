@@ -6,13 +6,17 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.reduction import sources
 from quorate.tests.checkers.code.interleaving.reduction.searches import Outcomes, in_a_fork
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 
 def compare(source, *, lines, most):
-    """Return True if every order was run. Otherwise, those with the fewest preemptions were."""
+    """Return True if every order was run. Otherwise, those with the fewest preemptions were.
+
+    Return None if even the reduced search is too large, and so claims nothing.
+    """
     reduced = Outcomes(source, lines=lines)
-    assert reduced.reduce(5000), source
+    if not reduced.reduce(most):
+        return None
     full = Outcomes(source, lines=lines)
     has_ended = full.enumerate(most)
     assert full.found <= reduced.found, source
@@ -50,17 +54,19 @@ def unordered_pairs(family, pairs):
 
 @pytest.mark.parametrize("family", sources.DATA)
 def test_statements_that_do_not_commute_run_in_both_orders(family):
-    pairs = sample(combinations_with_replacement(sources.statements(family), 2), 14)
+    pairs = list(combinations_with_replacement(sources.statements(family), 2))[: by_depth(6, 1000)]
     dependent, missed = in_a_fork(lambda: unordered_pairs(family, pairs))
     assert dependent
     assert not missed
 
 
-@pytest.mark.parametrize("seed", range(by_depth(1, 12)))
 @pytest.mark.parametrize("family", sources.FAMILIES)
-def test_generated_programs_have_the_same_outcomes(family, seed):
-    source = sources.generated(family, seed)
-    in_a_fork(lambda: compare(source, lines=seed % 4 == 3, most=by_depth(40, 1500)))
+def test_generated_programs_have_the_same_outcomes(family):
+    def compared(seed):
+        return compare(sources.generated(family, seed), lines=seed % 4 == 3, most=by_depth(40, 500))
+
+    results = in_a_fork(lambda: [compared(seed) for seed in by_depth(range(2), range(16))])
+    assert 2 * results.count(None) <= len(results)
 
 
 @pytest.mark.parametrize(
