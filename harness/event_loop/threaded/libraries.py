@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from functools import cache
 from importlib.machinery import ExtensionFileLoader
 from types import FrameType
+from typing import Any
 
 from ....support.errors import UsageError
 from ....support.suggestions import brief, suggestion
@@ -48,10 +49,10 @@ def covering_names(module: str, names: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for name in names if f"{module}.".startswith(f"{name}."))
 
 
-def checked_libraries(given: object) -> tuple[str, ...]:
+def checked_libraries(given: Any) -> tuple[str, ...]:
     """The libraries that an option lists, also in one text with commas. Raises UsageError."""
     is_several = isinstance(given, Iterable) and not isinstance(given, str)
-    texts = [*given] if is_several else [given]  # type: ignore[misc]
+    texts = [*given] if is_several else [given]
     if not all(isinstance(text, str) for text in texts):
         raise UsageError(f"libraries is {given!r}; it has to be a list of strings")
     names = sorted({name.strip() for text in texts for name in text.split(",")})
