@@ -348,7 +348,7 @@ class CheckResult:
     19. `coroutines` is the opinion of the real coroutines on a spec with processes.
     20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
         stands for one that there was no time for.
-    22. `recounted` says with which other reductions a search has found the manifest's counts.
+    21. `recounted` says with which other reductions a search has found the manifest's counts.
     """
 
     engine: str
