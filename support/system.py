@@ -162,7 +162,16 @@ def open_sockets(process: int) -> Iterator[int]:
 
 def tcp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
     """The own port, the remote port and the inode of each open TCP socket of this machine."""
-    for table in ("tcp", "tcp6"):
+    return _sockets_in(("tcp", "tcp6"), containing)
+
+
+def udp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
+    """The same for UDP. The remote port of a socket that is not connected is 0."""
+    return _sockets_in(("udp", "udp6"), containing)
+
+
+def _sockets_in(tables: tuple[str, ...], containing: str) -> Iterator[tuple[int, int, int]]:
+    for table in tables:
         with suppress(OSError), open(_PROC / "net" / table, encoding="ascii") as lines:
             for words in (line.split() for line in lines if containing in line):
                 if words[9].isdecimal() and words[9] != "0":

@@ -111,6 +111,11 @@ def stress(
         if isolation is not None:
             chosen = chosen.with_isolation(isolation)
         numbers = None if only is None else _fault_names(only)
+        if chosen.rates.get("steered"):
+            from ..running.nodes.stress_guides import with_waypoints  # Only this needs the engines.
+
+            meter.say("reading the traces")
+            chosen = with_waypoints(chosen, deadline.within(deadline.remaining / 3))
         folder = _new_folder(parent, [chosen.name, *flaws], seed)
         setup = StressSettings(
             chosen,

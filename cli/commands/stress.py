@@ -146,7 +146,9 @@ def _faults(found: StressSearchResult) -> Iterator[str]:
     else:
         yield f"\n{counted(size, 'fault')} to show it; fewer may do"
     for fault in found.faults[-_MOST_FAULTS:]:
-        lasts = f", for {fault.lasts:.1f} s" if fault.nodes and fault.lasts else ""
+        lasts = (
+            f", for {fault.lasts:.1f} s" if fault.nodes and fault.lasts and not fault.guide else ""
+        )
         mark = "@" if fault.origin else " "
         yield f"  {fault.number:>3}{mark} {fault}{lasts}"
 

@@ -577,6 +577,7 @@ class OmissionKind(BaseKind):
     UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or leave them out"
     HARMLESS_FAULT = _DOUBT, "faults that met nothing to strike: {}", "run longer, or drop them"
     BYPASSED_LINK = _DOUBT, "{}", "give nodes their peers' ports by placeholders, such as {n1.peer}"
+    UNSTEERED_TRACE = _LIMIT, "steering by {}", "run longer, or with other seeds"
     UNUSED_LINK = _DOUBT, "{}", "if these nodes never talk, leave the faults of links out"
     UNMATCHED_PATTERN = _DOUBT, "{}", "write it relative to the node's folder"
     RARE_OPERATION = _DOUBT, "{}", "read the errors, and try --faults none or a longer run"

@@ -22,7 +22,7 @@ from ....harness.simulation.steps import CrashPoint
 from ....language.base.kinds import Kind
 from ....traces.formatting import show_briefly
 from .tester import NodeTester
-from .waypoints import Likeness, Waypoint, requests_earlier, timeouts_first
+from .waypoints import Likeness, Waypoint, reordered
 
 _MOST_STEPS = 300  # for one step of the trace
 _LONGEST_WAIT = 6  # typical time-outs
@@ -102,10 +102,7 @@ class Steering:
     def _reordered(self, waypoints: Sequence[Waypoint]) -> Sequence[Waypoint]:
         if NetworkGuarantee.BOUNDED_DELAY in self._run.needs:
             return waypoints  # An early time-out would force all messages to arrive.
-        chance = self._random.random()
-        if chance < 0.3:
-            return timeouts_first(waypoints)
-        return requests_earlier(waypoints) if chance < 0.5 else waypoints
+        return reordered(waypoints, self._random)
 
     def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] | None = None) -> int:
         """Take steps until a goal is reached, and return the number of possible ones."""

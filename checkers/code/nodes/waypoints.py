@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from itertools import pairwise
+from random import Random
 
 from ....language.base.kinds import Kind
 from ....language.values.core import Node, Value
@@ -84,6 +85,20 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         if sending and label.kind is not Kind.DROP:
             found[sending - 1].audience.append(host)
     return found
+
+
+def hosts_in(waypoints: Sequence[Waypoint]) -> list[str]:
+    """The hosts that take part, in the order in which they appear."""
+    ends = (host for waypoint in waypoints for host in (waypoint.peer, waypoint.host))
+    return list(dict.fromkeys(filter(None, ends)))
+
+
+def reordered(waypoints: Sequence[Waypoint], random: Random) -> Sequence[Waypoint]:
+    """The steps as they are, or in one of the orders that code may need instead."""
+    chance = random.random()
+    if chance < 0.3:
+        return timeouts_first(waypoints)
+    return requests_earlier(waypoints) if chance < 0.5 else waypoints
 
 
 def timeouts_first(waypoints: Sequence[Waypoint]) -> list[Waypoint]:

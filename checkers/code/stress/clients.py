@@ -167,6 +167,11 @@ class _ClientSession:
                 raise
         return json.loads(json.dumps(result, default=_plain, allow_nan=False))
 
+    def move_to(self, name: str) -> None:
+        """Let the next call go to this node, if it is up."""
+        while self._node.place.name != name:
+            self.move()
+
     def move(self) -> None:
         """Close the connection. The next one goes to the next node."""
         client, self._client, self._at = self._client, None, self._at + 1
@@ -193,6 +198,8 @@ class ClientPool:
         """By operation, without the first and last calls. The journal's lock guards it."""
         self._going, self._over = threading.Event(), threading.Event()
         self._busy: dict[int, float] = {}
+        self._directions: list[str] | None = None
+        self._directed = threading.Condition()
         self._numbers = count(cluster.target.clients)
         for number in range(cluster.target.clients):
             session = _ClientSession(self, number, cluster.served)
@@ -208,6 +215,17 @@ class ClientPool:
             self._going.clear()
         return lambda: not self._busy
 
+    def direct(self, nodes: list[str] | None) -> None:
+        """Allow only one further call at each of these nodes. None lets clients choose again."""
+        with self._directed:
+            self._directions = nodes
+            self._directed.notify_all()
+
+    def successes(self) -> int:
+        """The number of calls that have succeeded under faults."""
+        with self.journal.lock:
+            return sum(tally.succeeded for tally in self.tallies.values())
+
     def open_calls(self) -> list[float]:
         """The times at which the clients' calls began that have not ended."""
         return [*self._busy.copy().values()]
@@ -215,6 +233,7 @@ class ClientPool:
     def close(self) -> None:
         """End all threads, but do not wait for one that hangs in the target's code."""
         self._over.set()
+        self.direct(None)
         self._going.set()
 
     def insist(
@@ -246,7 +265,9 @@ class ClientPool:
             due = max(due, now - 0.05) + random.expovariate(target.rate / target.clients)
             if self._over.wait(max(0.0, due - now)):
                 return
-            if not session.connected():
+            if node := self._await_direction():
+                session.move_to(node)
+            if self._over.is_set() or not session.connected():
                 continue
             with self.journal.lock:
                 if not self._going.is_set():
@@ -267,6 +288,11 @@ class ClientPool:
             del self._busy[session.number]
             if random.random() < _WANDER:
                 session.move()
+
+    def _await_direction(self) -> str | None:
+        with self._directed:
+            self._directed.wait_for(lambda: self._directions != [])
+            return self._directions.pop() if self._directions else None
 
     def _repeat(
         self,

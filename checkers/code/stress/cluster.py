@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 import subprocess
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,12 +16,19 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.omissions import Omission
 from ....support.programs import scratch_folder
-from ....support.system import tcp_sockets
+from ....support.system import tcp_sockets, udp_sockets
 from .calls import HOST, Endpoint
+from .links.network import UNKNOWN, FaultyNetwork
+from .links.proxies import FaultProxyNetwork, free_port
 from .loopback import require_loopback_text
-from .network import FaultyNetwork
-from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
-from .proxies import FaultProxyNetwork
+from .processes import (
+    RUN_VARIABLE,
+    ProcessTree,
+    SocketOwners,
+    Stream,
+    datagram_socket,
+    socket_between,
+)
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget
 from .templates import NodeClusterView
@@ -66,6 +73,7 @@ class ProcessCluster:
         """A breach of the rules by a node, after which the run cannot go on."""
         self.bypasses: set[tuple[str, str]] = set()
         """The pairs of nodes that were seen with a connection that no fault can cut."""
+        self._udp_sightings = Counter[tuple[str, int, int]]()  # by node, port and inode
         self._holds = Counter[tuple[str, str]]()
         root = stack.enter_context(scratch_folder("quorate-stress-", variable=RUN_VARIABLE))
         places = list[NodeClusterView]()
@@ -96,11 +104,14 @@ class ProcessCluster:
     def _serves(self, node: NodeProcess) -> bool:
         raise NotImplementedError
 
+    def _trees(self) -> dict[str, ProcessTree]:
+        return {name: tree for name, node in self.nodes.items() if (tree := node.tree)}
+
     def _port(self) -> int:
         """A port that stays ours while its node is down: a stranger would give wrong answers."""
-        held = self._stack.enter_context(socket.socket())
-        held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        held.bind((HOST, 0))
+        held, datagrams = free_port()
+        datagrams.close()  # Holding it would keep the node from binding it.
+        self._stack.enter_context(held)
         return int(held.getsockname()[1])
 
     def start(self) -> None:
@@ -140,12 +151,24 @@ class ProcessCluster:
         return node.tree.memory() if node.tree and node.up else None, disk
 
     def find_bypasses(self) -> None:
-        """Note the nodes that hold the two ends of one TCP connection now."""
-        trees = {name: one.tree for name, one in self.nodes.items() if one.tree}
+        """Note the nodes that hold the two ends of one connection now, and their UDP sockets."""
+        trees = self._trees()
         owners = {inode: name for name, tree in trees.items() for inode in tree.sockets()}
         ends = {(own, far): owners[x] for own, far, x in tcp_sockets() if x in owners}
         pairs = ((name, ends.get((far, own), name)) for (own, far), name in ends.items())
         self.bypasses.update((one, other) for one, other in pairs if one < other)
+        sockets = [(own, far, inode) for own, far, inode in udp_sockets() if inode in owners]
+        bound = {own: owners[inode] for own, _, inode in sockets}
+        for own, far, inode in sockets:
+            name = owners[inode]
+            if not far:
+                self._udp_sightings[name, own, inode] += 1
+            elif (peer := bound.get(far, name)) != name:
+                self.bypasses.add((min(name, peer), max(name, peer)))
+
+    def unlinked_udp_ports(self) -> dict[str, int]:
+        """For some nodes, a lasting UDP port at which their peers may reach them past the links."""
+        return {}
 
     def begin(self, fault: ScheduledFault) -> bool:
         """Inject a fault. True if it has torn a write."""
@@ -192,9 +215,11 @@ class ProcessCluster:
         for tree in trees:
             tree.kill()
         for node in nodes:
-            node.tree, node.up = None, False
+            node.up = False
         for tree in trees:
             tree.wait()
+        for node in nodes:  # Until now, the proxies must not take its sockets for a client's.
+            node.tree = None
 
 
 def _prepare(node: NodeProcess) -> None:
@@ -225,12 +250,13 @@ def _prepare(node: NodeProcess) -> None:
 
 
 class TcpCluster(ProcessCluster):
-    """Nodes that listen on ports."""
+    """Nodes that listen on ports, for TCP or UDP."""
 
     network: FaultProxyNetwork
 
-    def __init__(self, target: StressTarget, logs: Path, stack: ExitStack) -> None:
-        self.network = FaultProxyNetwork(self._caller)
+    def __init__(self, target: StressTarget, logs: Path, stack: ExitStack, seed: int = 0) -> None:
+        self.network = FaultProxyNetwork(self._caller, self._sender, seed)
+        self._owners = SocketOwners(self._trees)
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
         self._memories: dict[int, dict[str, Any]] = {}
@@ -272,18 +298,46 @@ class TcpCluster(ProcessCluster):
         super().begin(fault)
         return tear.apply(random)
 
+    def unlinked_udp_ports(self) -> dict[str, int]:
+        """The ports that no relayed datagram has used, nor one of the same name elsewhere."""
+        linked = self.network.datagrams.ports
+        found = {}
+        for (name, port, _), sightings in sorted(self._udp_sightings.items()):
+            declared = {number: key for key, number in self.nodes[name].place.ports.items()}
+            alike = {port}
+            if key := declared.get(port):
+                alike = {node.place.ports.get(key, port) for node in self.nodes.values()}
+            if sightings > 1 and alike.isdisjoint(linked):
+                found[name] = port
+        return found
+
     def _proxy(self, source: str | None, node: str, port: int) -> int:
         return self.network.port(source, node, port)
 
     def _caller(self, port: int, proxy: int) -> str | None:
-        inode = socket_between(port, proxy)
-        trees = ((name, one.tree) for name, one in self.nodes.items() if inode)
-        return next((name for name, tree in trees if tree and tree.holds(inode)), None)
+        return self._user(lambda: socket_between(port, proxy))
+
+    def _sender(self, port: int) -> str | None:
+        return self._user(lambda: datagram_socket(port))
+
+    def _user(self, find_socket: Callable[[], int]) -> str | None:
+        """The end of a link at a shared address. Its socket may close during the search."""
+        if not (inode := find_socket()):
+            return UNKNOWN
+        if owner := self._owners.owner(inode):
+            return owner
+        if find_socket():
+            self._owners.find_processes()
+        return self._owners.owner(inode) or (None if find_socket() else UNKNOWN)
 
     def _serves(self, node: NodeProcess) -> bool:
+        port = node.place.ports[node.group.ports[0]]
         with socket.socket() as probe:
             probe.settimeout(0.1)
-            return not probe.connect_ex((HOST, node.place.ports[node.group.ports[0]]))
+            if not probe.connect_ex((HOST, port)):
+                return True
+        inode = datagram_socket(port)
+        return bool(inode and node.tree and node.tree.holds(inode))
 
     def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         self.network.run(self.network.revive(node.place.name))
@@ -295,4 +349,4 @@ class TcpCluster(ProcessCluster):
             self.network.run(self.network.silence(node.place.name))
         super()._kill(nodes)
         for node in nodes:
-            self.network.run(self.network.reset(node.place.name))
+            self.network.run(self.network.bury(node.place.name))

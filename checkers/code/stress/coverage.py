@@ -10,11 +10,12 @@ from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from .clients import CallTally, ClientPool
 from .cluster import ProcessCluster
+from .links.network import UNKNOWN
 from .nemesis import InjectedFault
 from .schedule import CLIENTS
 from .target import StressTarget
 
-_BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate")
+_BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate", "steered")
 _HUNG = 8  # timeouts, which is more than a call with all its repetitions takes
 _FEWEST, _FEWEST_OF_A_KIND, _LEAST_SHARE = 20, 5, 0.05  # of successes
 
@@ -51,14 +52,26 @@ def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -
     """The traffic that was out of the reach of faults, if any were aimed at links between nodes."""
     if len(cluster.nodes) < 2 or not any(one.fault.kind in _BETWEEN_NODES for one in injected):
         return []
-    linked = {end for link in cluster.network.used if CLIENTS not in link for end in link}
+    used = (link for link in cluster.network.used if CLIENTS not in link and link[0] != link[1])
+    linked = {end for link in used for end in link}
     found = [f"{a} and {b} talk past the proxies" for a, b in sorted(cluster.bypasses)]
     if not linked:
         found.insert(0, "no byte passed a link between nodes")
     elif alone := [name for name in cluster.nodes if name not in linked]:
-        found.append(f"no byte passed a link between {', '.join(alone)} and the other nodes")
+        passed = "is known to have passed" if UNKNOWN in linked else "passed"
+        found.append(f"no byte {passed} a link between {', '.join(alone)} and the other nodes")
+    if ports := cluster.unlinked_udp_ports():
+        sockets = ", ".join(f"{port} of {name}" for name, port in ports.items())
+        found.append(f"no datagram passed a link to or from these UDP ports: {sockets}")
     kind = OmissionKind.BYPASSED_LINK if cluster.target.connect else OmissionKind.UNUSED_LINK
     return [kind.of("; ".join(found))] if found else []
+
+
+def unused_guides(target: StressTarget, injected: Sequence[InjectedFault]) -> list[Omission]:
+    """The traces along which a steered run has not led the nodes."""
+    unused = target.waypoints.keys() - {entry.fault.guide for entry in injected if entry.struck}
+    text = f"{len(unused)} of {counted(len(target.waypoints), 'trace')}"
+    return [OmissionKind.UNSTEERED_TRACE.of(text)] if unused else []
 
 
 def unmatched_patterns(cluster: ProcessCluster) -> Iterator[Omission]:

@@ -15,16 +15,15 @@ from contextlib import ExitStack, nullcontext
 from functools import partial
 from itertools import count
 from pathlib import Path
-from random import Random
 from typing import IO, Any
 
 from ....support.errors import UsageError
 from ....support.omissions import Omission
 from .calls import ClientCall, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
+from .links.network import FaultyNetwork
 from .loopback import require_loopback_text
 from .maelstrom_services import MISMATCH, NO_KEY, SERVICES, Body, MaelstromServices
-from .network import FaultyNetwork
 from .processes import Stream
 from .schedule import CLIENTS
 from .target import NodeClient, NodeGroup, StressTarget
@@ -52,7 +51,6 @@ _RATES = {
     "slow": 0.05,
 }
 _GREETER = "c0"
-_SLOWEST = 0.2
 _MOST_BYTES = 1 << 24  # of a line, and of what waits for a node that does not read
 
 
@@ -75,8 +73,9 @@ class MaelstromRouter(FaultyNetwork):
     """Carries messages between nodes, clients and services. Only those between nodes get lost."""
 
     def __init__(self, nodes: Sequence[str], seed: int, complain: Callable[[str], None]) -> None:
-        super().__init__()
-        self._nodes, self._random, self._complain = nodes, Random(seed), complain
+        super().__init__(seed)
+        self._nodes = nodes
+        self._complain = complain
         self._inputs: dict[str, asyncio.WriteTransport] = {}
         self._readers: dict[str, asyncio.StreamReader] = {}  # asyncio holds them only weakly
         self._waiting: dict[tuple[str, int], asyncio.Future[Body]] = {}
@@ -128,14 +127,10 @@ class MaelstromRouter(FaultyNetwork):
     def _send(self, sender: str, message: Body) -> None:
         """A node may pass a message on with another's `src`, so the sender decides on the link."""
         link = sender, message["dest"] if message["dest"] in self._nodes else CLIENTS
-        injected = {x.kind for x in self.faults if not x.nodes and self._random.random() < x.amount}
-        if CLIENTS in link:
-            injected &= {"slow"}
-        self.struck.update(x for x in self.faults if x.kind in injected)
-        if self.is_cut(link) or "loss" in injected:
+        if self.is_held(link):
             return
-        for _ in range(1 + ("duplicate" in injected)):
-            if delay := self.delay(link) + ("slow" in injected) * self._random.uniform(0, _SLOWEST):
+        for delay in self.arrivals(link):
+            if delay:
                 self.loop.call_later(delay, self._deliver, message)
             else:
                 self._deliver(message)

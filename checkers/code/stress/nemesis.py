@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from ....support.errors import UsageError
 from ....support.limits import Deadline
 from .clients import ClientPool
 from .schedule import ScheduledFault
+from .steering import ProcessSteering
 from .triggers import FaultTriggers
 
 _TICK = 0.02
+_STEERING_TICK = 0.005
 _RESTART = 1.0  # seconds after which a node that has ended by itself is started again
 _MOST_SAMPLES = 600
 
@@ -34,6 +37,13 @@ class InjectedFault:
         return str(replace(self.fault, torn=self.torn))
 
 
+@dataclass
+class _SteeredFault:
+    injected: InjectedFault
+    steering: ProcessSteering
+    steps: Iterator[None]
+
+
 class Nemesis:
     """The main thread of a run. The schedule's clock runs only in `strike`."""
 
@@ -44,6 +54,8 @@ class Nemesis:
         self._triggers = FaultTriggers(self._cluster)
         self._on: list[InjectedFault] = []
         self._suspended: list[ScheduledFault] = []
+        self._guided = deque[ScheduledFault]()  # They wait for their turn.
+        self._steered: _SteeredFault | None = None
         self._restart, self._sample, self._every = math.inf, 0.0, 0.5
         self.clock = 0.0
         self.injected: list[InjectedFault] = []
@@ -60,7 +72,7 @@ class Nemesis:
                 return True
             if (left := until.remaining) <= 0:
                 return False
-            self._triggers.alarm.wait(min(_TICK, left))
+            self._triggers.alarm.wait(min(_STEERING_TICK if self._steered else _TICK, left))
 
     def strike(self, clock: float, until: Deadline) -> None:
         """Follow the schedule up to a time of its own, or the deadline."""
@@ -78,7 +90,7 @@ class Nemesis:
             end = _due(first) if first else math.inf
             begin = self._next.at if self._next else math.inf
             soonest = until.within(min(begin, end, clock) - watch.elapsed)
-            has_event = self.wait(self._triggers.alarm.is_set, soonest)
+            has_event = self.wait(self._steer_and_listen, soonest)
             self.clock = min(watch.elapsed, clock)
             if has_event:
                 self._begin_aimed()
@@ -89,9 +101,30 @@ class Nemesis:
             elif self._next:
                 if self._next.origin:
                     self._cluster.network.run(self._triggers.arm(self._next))
-                else:
+                elif self._next.kind != "steered":
                     self._begin(self._next)
+                elif self._cluster.target.waypoints.get(self._next.guide):
+                    self._guided.append(self._next)
                 self._next = next(self._faults, None)
+
+    def _steer_and_listen(self) -> bool:
+        """Go on along a trace. True if the event of an aimed fault has come."""
+        if self._steered is None and self._guided:
+            fault = self._guided.popleft()
+            steering = ProcessSteering(self._clients, fault)
+            self._steered = _SteeredFault(self._note_start(fault), steering, steering.follow())
+        if self._steered:
+            try:
+                next(self._steered.steps)
+            except StopIteration:
+                self._end_steering()
+        return self._triggers.alarm.is_set()
+
+    def _end_steering(self) -> None:
+        if self._steered:
+            self._steered.steering.end()
+            self._note_end(self._steered.injected)
+            self._steered = None
 
     def _begin_aimed(self) -> None:
         self._triggers.alarm.clear()
@@ -103,25 +136,31 @@ class Nemesis:
 
     def heal(self) -> None:
         """End all faults. Those that last for ever come back with `strike`."""
+        self._end_steering()
         self._suspended += [one.fault for one in self._on if one.fault.lasts == math.inf]
         for one in [*self._on]:
             self._end(one)
 
     def _begin(self, fault: ScheduledFault) -> None:
-        one = InjectedFault(fault, self._journal.now())
-        self._journal.write("nemesis", "info", fault.kind, value=_detail(fault))
-        self.injected.append(one)
-        self._on.append(one)
-        one.torn = self._cluster.begin(fault)
+        injected = self._note_start(fault)
+        self._on.append(injected)
+        injected.torn = self._cluster.begin(fault)
 
-    def _end(self, one: InjectedFault) -> None:
-        self._on.remove(one)
-        self._cluster.end(one.fault)
-        one.end = self._journal.now()
-        if one.fault.lasts:
-            self._journal.write(
-                "nemesis", "info", f"end-{one.fault.kind}", value=_detail(one.fault)
-            )
+    def _end(self, injected: InjectedFault) -> None:
+        self._on.remove(injected)
+        self._cluster.end(injected.fault)
+        self._note_end(injected)
+
+    def _note_start(self, fault: ScheduledFault) -> InjectedFault:
+        self.injected.append(InjectedFault(fault, self._journal.now()))
+        self._journal.write("nemesis", "info", fault.kind, value=_detail(fault))
+        return self.injected[-1]
+
+    def _note_end(self, injected: InjectedFault) -> None:
+        injected.end = self._journal.now()
+        fault = injected.fault
+        if fault.lasts:
+            self._journal.write("nemesis", "info", f"end-{fault.kind}", value=_detail(fault))
 
     def _watch(self, *, starting: bool) -> None:
         now = self._journal.now()

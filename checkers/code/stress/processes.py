@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 import signal
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import IO
 
 from ....support import supervisor
 from ....support.programs import SupervisedProcess
-from ....support.system import open_sockets, resident_memory, tcp_sockets
+from ....support.system import open_sockets, resident_memory, tcp_sockets, udp_sockets
+from .schedule import CLIENTS
 
 Stream = IO[bytes] | int
 
@@ -72,3 +73,37 @@ class ProcessTree(SupervisedProcess):
 def socket_between(port: int, remote: int) -> int:
     """The inode of the local TCP socket from one port to another; 0 if there is none."""
     return next((x for *ends, x in tcp_sockets(f":{port:04X}") if ends == [port, remote]), 0)
+
+
+def datagram_socket(port: int) -> int:
+    """The inode of the local UDP socket with a port; 0 if there is none."""
+    return next((inode for own, _, inode in udp_sockets(f":{port:04X}") if own == port), 0)
+
+
+class SocketOwners:
+    """Finds the node or the client that has a socket open."""
+
+    def __init__(self, trees: Callable[[], Mapping[str, ProcessTree]]) -> None:
+        """`trees` gives the nodes that run now."""
+        self._trees = trees
+        self._running: Mapping[str, ProcessTree] = {}
+        self._processes: dict[int, str] = {}
+
+    def owner(self, socket: int) -> str | None:
+        """The owner of an inode among the processes that are known. This is quick."""
+        if self._running != self._trees():
+            self.find_processes()
+        holders = (name for pid, name in self._processes.items() if socket in open_sockets(pid))
+        return next(holders, None)
+
+    def find_processes(self) -> None:
+        """Search all processes of the machine. Ours that belong to no node are the clients'."""
+        ours = [os.getpid(), *supervisor.descendants(os.getpid())]
+        self._running = self._trees()
+        self._processes = {
+            pid: name
+            for name, tree in self._running.items()
+            for pid in supervisor.descendants(tree.pid)
+        }
+        for pid in ours:
+            self._processes.setdefault(pid, CLIENTS)

@@ -226,7 +226,7 @@ class _StressRun:
             if any(target.rates.get(kind) for kind in OF_OPERATORS):
                 self._cluster = OperatedCluster(target, found.folder, stack, setup.deadline)
             elif target.connect:
-                self._cluster = TcpCluster(target, found.folder, stack)
+                self._cluster = TcpCluster(target, found.folder, stack, setup.seed)
             else:
                 self._cluster = MaelstromCluster(target, found.folder, stack, setup.seed)
             self._clients = ClientPool(self._cluster, self._workload, self._journal, setup.seed)
@@ -266,6 +266,7 @@ class _StressRun:
 
         if not self._start(end()):
             return
+        self._cluster.find_bypasses()
         began, check_at = self._journal.now(), FIRST_CHECK if seconds == math.inf else seconds
         while True:
             self._clients.go()
@@ -407,6 +408,7 @@ class _StressRun:
         found.gaps += coverage.bypassed_links(self._cluster, found.injected)
         if not found.nothing:
             found.gaps += coverage.rare_operations(found.calls, *found.window)
+            found.gaps += coverage.unused_guides(self._target, found.injected)
             found.gaps += coverage.harmless_faults(self._target, found.injected)
         if found.is_wrong and self._suspicion and self._target.connect:
             found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._suspicion))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import count
+from itertools import count, cycle
 from random import Random
 from typing import ClassVar
 
@@ -39,6 +39,7 @@ class ProcessFaultRates(Faults):
         "reset",
         "aimed",
         *OF_OPERATORS,
+        "steered",
     )
 
     outage: float = 0.0
@@ -61,6 +62,8 @@ class ProcessFaultRates(Faults):
     """A new node is added, and removed after a while."""
     foreign_leader: float = 0.0
     """The leader of another cluster is told to add a node of this one."""
+    steered: float = 0.0
+    """The nodes are led along a trace of a model."""
 
 
 USUAL: Mapping[str, float] = {
@@ -78,6 +81,7 @@ USUAL: Mapping[str, float] = {
     "aimed": 0.4,
     **dict.fromkeys(OF_OPERATORS, 0.05),
     "old_folder": 0.15,
+    "steered": 1.0,
 }
 """The rate or chance of each fault that is named without one."""
 
@@ -109,6 +113,10 @@ class ScheduledFault:
     """The kind of that event. The run chooses it, unless the fault is repeated."""
     spares: int = 0
     """The pieces of data that the node may send between the event and the fault."""
+    guide: str = ""
+    """For a steered fault, the name of its trace. It waits for its turn, and `lasts` is a guess."""
+    seed: int = 0
+    """Decides the choices of steering."""
 
     @property
     def label(self) -> str:
@@ -119,6 +127,8 @@ class ScheduledFault:
         return self._effect() + (f" after {self.event} at {self.origin}" if self.event else "")
 
     def _effect(self) -> str:
+        if self.guide:
+            return f"{self.kind} along {self.guide}"
         nodes = " ".join(self.nodes)
         if self.kind in ("partition", "one_way"):
             others = " ".join(sorted({end for link in self.links for end in link} - {*self.nodes}))
@@ -180,6 +190,20 @@ def draw_aimed(
         yield replace(fault, origin=origin, spares=random.randrange(len(nodes)))
 
 
+def with_guides(
+    faults: Iterable[ScheduledFault], durations: Mapping[str, float], seed: int
+) -> Iterator[ScheduledFault]:
+    """Give each steered fault a trace. All have had their turn before one comes again."""
+    random = Random(f"steered {seed}")
+    names = cycle(random.sample(sorted(durations), len(durations)))
+    for fault in faults:
+        if fault.kind == "steered" and durations:
+            name = next(names)
+            yield replace(fault, guide=name, lasts=durations[name], seed=random.getrandbits(31))
+        else:
+            yield fault
+
+
 def moved_to(fault: ScheduledFault, origin: str, nodes: Sequence[str]) -> ScheduledFault:
     """An aimed fault whose event another node has logged: all nodes move round by as much."""
     shift = nodes.index(origin) - nodes.index(fault.origin)
@@ -193,7 +217,7 @@ def moved_to(fault: ScheduledFault, origin: str, nodes: Sequence[str]) -> Schedu
 
 def _placed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> ScheduledFault:
     """The fault with the nodes and links that it strikes."""
-    if fault.kind == "outage":
+    if fault.kind in ("outage", "steered"):
         return replace(fault, nodes=tuple(nodes))
     if fault.kind in OF_OPERATORS:
         fault = replace(fault, lasts=fault.lasts + _STARTING)
@@ -219,7 +243,7 @@ def packed(faults: Iterable[ScheduledFault]) -> tuple[list[ScheduledFault], floa
     for fault in sorted(faults, key=lambda one: one.at):
         saved += max(0.0, fault.at - saved - end - _GAP)
         moved.append(replace(fault, at=fault.at - saved))
-        if fault.origin:  # Its event may be a consequence of all before it.
+        if fault.origin or fault.guide:  # It may have to wait for all before it.
             end = max(end, moved[-1].at) + fault.lasts
         elif fault.lasts < math.inf:
             end = max(end, moved[-1].at + fault.lasts)

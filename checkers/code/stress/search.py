@@ -17,7 +17,8 @@ from ....support.plurals import counted
 from ....support.shrinking import shrink
 from .coverage import expected_faults
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
-from .schedule import ScheduledFault, draw, draw_aimed, packed
+from .schedule import ScheduledFault, draw, draw_aimed, packed, with_guides
+from .steering import usual_seconds
 
 _AFTER = 1.0  # seconds for which clients go on after the last fault of a repetition
 _TRIES = 2  # A run of real processes may miss what it could show.
@@ -70,7 +71,11 @@ def schedule_of(setup: StressSettings) -> Iterator[ScheduledFault]:
 def _drawn(setup: StressSettings) -> tuple[Iterator[ScheduledFault], Iterator[ScheduledFault]]:
     target, given = setup.target, (setup.target.lasts, setup.seed)
     peers = target.groups[0].names
-    return draw(target.faults, target.nodes, *given), draw_aimed(target.faults, peers, *given)
+    durations = {
+        name: usual_seconds(steps, target.timeout) for name, steps in target.waypoints.items()
+    }
+    timed = with_guides(draw(target.faults, target.nodes, *given), durations, setup.seed)
+    return timed, draw_aimed(target.faults, peers, *given)
 
 
 def _named(setup: StressSettings, only: Collection[FaultName]) -> list[ScheduledFault]:

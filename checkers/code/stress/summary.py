@@ -97,6 +97,7 @@ def fault_document(one: InjectedFault) -> dict[str, Any]:
         "torn": one.torn,
         "struck": one.struck,
         "event": fault.event or None,
+        "guide": fault.guide or None,
         "nodes": fault.nodes,
         "links": fault.links,
         "start": one.start,

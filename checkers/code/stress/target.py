@@ -15,6 +15,7 @@ from ....support.errors import UsageError
 from ....support.suggestions import unknown
 from ....support.toml import TomlEntry, TomlTable
 from ..histories.isolation.levels import level_named
+from ..nodes.waypoints import Waypoint
 from .calls import ClientCall, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
@@ -26,7 +27,8 @@ MOST_NODES = 32
 MOST_CLIENTS = 256
 _REALS = ("rate", "timeout", "lasts", "patience")
 _KEYS = ["nodes", "client", "workload", "parameters", "lists", "events", "faults", "clients"]
-_KEYS += ["isolation", "changes_members"]
+_KEYS += ["isolation", "changes_members", "guides"]
+_ON_REQUEST = (*OF_OPERATORS, *OF_MESSAGES, "steered")
 
 Loader = Callable[[str], Any]
 """Imports `file.py:name` or `package.module:name`."""
@@ -50,7 +52,7 @@ class NodeGroup:
     count: int
     command: Sequence[str] | Callable[[NodeClusterView], Sequence[str]]
     ports: Sequence[str] = ()
-    """The names of the ports. A node is up once the first takes connections."""
+    """The names of the ports. A node is up once the first takes connections or datagrams."""
     files: Mapping[str, str] = field(default_factory=dict)
     environment: Mapping[str, str] = field(default_factory=dict)
     user: str = ""
@@ -105,6 +107,10 @@ class StressTarget:
     """The level that the system promises, if it is not the workload's usual one."""
     changes_members: bool = False
     """True for served nodes that answer `POST /members`."""
+    guides: Sequence[str] = ()
+    """The models along whose traces the fault `steered` leads the nodes."""
+    waypoints: Mapping[str, Sequence[Waypoint]] = field(default_factory=dict, repr=False)
+    """The steps of those traces by name, once they are read; none for one that cannot be used."""
 
     @property
     def nodes(self) -> list[str]:
@@ -138,7 +144,9 @@ class StressTarget:
     @property
     def possible(self) -> list[str]:
         """The faults that make sense here."""
-        absent = set(OF_MESSAGES) if self.connect else {"reset"}
+        absent = set() if self.connect else {"reset", "steered"}
+        if not self.guides:
+            absent.add("steered")
         if not any(one.torn for one in self.groups):
             absent.add("torn")
         if not self.events:
@@ -161,7 +169,11 @@ class StressTarget:
             own = {kind: rates["operator"] for kind in self.possible if kind in OF_OPERATORS}
             rates = own | {kind: rate for kind, rate in rates.items() if kind != "operator"}
         for kind in rates.keys() - self.possible:
-            lacks = {"torn": " without a file to tear", "aimed": " without [events]"}
+            lacks = {
+                "torn": " without a file to tear",
+                "aimed": " without [events]",
+                "steered": " without `guides`",
+            }
             why = f"no fault {kind!r}{lacks.get(kind, '')}"
             raise UsageError(f"{self.name}: {why} (allowed: {', '.join(self.possible)})")
         usual = {**USUAL, **self.rates}
@@ -209,6 +221,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
         folder=path.parent.absolute(),
         values={**values, **lists},
         changes_members=top.entry("changes_members", False).typed(bool),
+        guides=top.take("guides", list[str], ()),
         events=_events(top.entry("events", {})),
         clients=_number(top.entry("clients", StressTarget.clients), int, MOST_CLIENTS),
         **{key: _number(top.entry(key, getattr(StressTarget, key)), float, 1e6) for key in _REALS},
@@ -218,7 +231,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     if "isolation" in top:
         with top["isolation"].blamed():
             target = target.with_isolation(top["isolation"].typed(str))
-    faults = top.entry("faults", [x for x in target.possible if x not in OF_OPERATORS])
+    faults = top.entry("faults", [x for x in target.possible if x not in _ON_REQUEST])
     rates = faults.typed(list[str] | dict[str, float])
     with faults.blamed():
         return target.with_faults(rates if isinstance(rates, dict) else dict.fromkeys(rates))

@@ -6,6 +6,7 @@ import re
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from difflib import get_close_matches
 from pathlib import Path
 
 from ....support.errors import UsageError
@@ -13,6 +14,8 @@ from .calls import HOST
 
 FIELD = re.compile(r"(?<!\$)\{([a-z_]\w*(?:\.\w+)?)\}", re.IGNORECASE)
 """A placeholder. The braces of JSON and of the shell's variables are none."""
+_BRACES = re.compile(r"(?<!\$)\{( *[a-z_][\w.:/-]* *)\}", re.IGNORECASE)
+"""A placeholder, a misspelt one, or text."""
 
 
 @dataclass(frozen=True)
@@ -58,13 +61,13 @@ class NodeClusterView:
 
     def fill(self, template: str) -> str:
         """A text with its placeholders replaced. Raises UsageError."""
-        return FIELD.sub(lambda found: " ".join(self._value(found[1])), template)
+        return _BRACES.sub(lambda found: " ".join(self._value(found[1])), template)
 
     def arguments(self, templates: Sequence[str]) -> list[str]:
         """A command. An argument that names a list is repeated for each item."""
         words = []
         for template in templates:
-            lists = [x for x in FIELD.finditer(template) if len(self._value(x[1])) != 1]
+            lists = [x for x in _BRACES.finditer(template) if len(self._value(x[1])) != 1]
             if not lists:
                 words.append(self.fill(template))
                 continue
@@ -75,20 +78,48 @@ class NodeClusterView:
     def _value(self, name: str) -> Sequence[str]:
         own = {"node": self.name, "index": self.index, "data": self.data, "host": HOST}
         known = {**self.values, **own, "python": sys.executable}
-        value = known.get(name)
+        text = f"{{{name}}}"
+        is_field = FIELD.fullmatch(text) is not None
+        value = known.get(name) if is_field else None
         if isinstance(value, PerNodeTextTemplate):
             inner = {k: v for k, v in self.values.items() if k != name}
             items = [replace(one, values=inner).fill(value.each) for one in self.nodes(value.of)]
             return items if value.join is None else [value.join.join(items)]
         if value is not None:
             return value if isinstance(value, list | tuple) else [str(value)]
+        if (port := self._port_named(name)) is not None:
+            return [str(port)]
+        if not (is_field or self._is_about_a_node(name)):
+            return [text]
+        every = dict.fromkeys(key for node in self.everybody for key in node.ports)
+        ports = [f"{kind}.{key}" for kind in ("port", "public") for key in self.ports]
+        ports += [f"{kind}.{key}" for kind in ("NODE", "NODE.public") for key in every]
+        allowed = ", ".join(f"{{{key}}}" for key in (*known, *ports))
+        nodes = ", ".join(node.name for node in self.everybody)
+        raise UsageError(
+            f"{self.name}: unknown placeholder {text} (allowed: {allowed}; NODE is one of {nodes})"
+        )
+
+    def _port_named(self, name: str) -> int | None:
         whose, _, port = name.partition(".")
         if whose in ("port", "public") and port in self.ports:
-            return [str(self.port(port) if whose == "port" else self.public(port))]
-        for one in self.everybody:
-            named = whose == one.name or (whose, self.index) == (one.group, one.index)
-            if named and port in one.ports:
-                return [str(replace(one, viewer=self.viewer).port(port))]
-        ports = [f"{kind}.{one}" for kind in ("port", "public", "NODE") for one in self.ports]
-        allowed = ", ".join(f"{{{one}}}" for one in (*known, *ports))
-        raise UsageError(f"{self.name}: unknown placeholder {{{name}}} (allowed: {allowed})")
+            return self.port(port) if whose == "port" else self.public(port)
+        for node in self.everybody:
+            if whose == node.name or (whose, self.index) == (node.group, node.index):
+                if port in node.ports:
+                    return replace(node, viewer=self.viewer).port(port)
+                if (shared := port.removeprefix("public.")) in node.ports:
+                    return node.public(shared)
+        return None
+
+    def _is_about_a_node(self, name: str) -> bool:
+        """True if it begins with a node and a dot, or has two of: a node, `public`, a port."""
+        groups = "|".join({re.escape(node.group.lower()) for node in self.everybody})
+        if re.match(rf"({groups})\d+\.", name.lower()):
+            return True
+        words = re.findall(r"\w+", name.lower())
+        ports = {key.lower() for node in self.everybody for key in node.ports}
+        nodes = [word for word in words if re.fullmatch(rf"({groups})\d*", word)]
+        others = [word for word in words if word not in nodes]
+        signs = nodes, get_close_matches("public", others, cutoff=0.8), ports.intersection(others)
+        return sum(map(bool, signs)) >= 2

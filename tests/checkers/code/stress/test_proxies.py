@@ -9,8 +9,8 @@ from contextlib import closing
 import pytest
 
 from quorate.checkers.code.stress.calls import HOST
+from quorate.checkers.code.stress.links.proxies import FaultProxyNetwork
 from quorate.checkers.code.stress.processes import socket_between
-from quorate.checkers.code.stress.proxies import FaultProxyNetwork
 from quorate.checkers.code.stress.schedule import ScheduledFault
 
 

@@ -62,7 +62,8 @@ def test_a_wrong_target_starts_nothing(quorate, old, new, message):
     [
         ("", "give either a target"),
         ("rafts", "did you mean 'raft'"),
-        ("t.toml --faults loss", "no fault 'loss'"),
+        ("t.toml --faults lost", "no fault 'lost'"),
+        ("t.toml --faults steered", "no fault 'steered' without `guides`"),
         ("t.toml --faults crash=x", "write it like"),
         ("t.toml --set speed=1", "unknown setting 'speed'"),
         ("t.toml --set nodes=0", "allowed is more than 0"),

@@ -1,41 +1,72 @@
-"""A TCP proxy in every link. Like TCP, a cut link loses nothing: its bytes wait, or are reset."""
+"""A proxy in every link, for TCP and UDP. A cut loses nothing of TCP: bytes wait, or are reset."""
 
 from __future__ import annotations
 
 import asyncio
+import errno
 import socket
 import struct
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 
-from .calls import HOST
-from .network import FaultyNetwork
-from .schedule import Link
+from ..calls import HOST
+from ..schedule import Link
+from .datagrams import DatagramRelay
+from .network import UNKNOWN, FaultyNetwork, Route
 
 _PIECE = 1 << 16
 _DIALS = 20
 _ABORT = struct.pack("ii", 1, 0)  # SO_LINGER: close with RST
 
 
+def free_port() -> tuple[socket.socket, socket.socket]:
+    """A TCP and a UDP socket that are bound to the same port."""
+    while True:
+        with ExitStack() as stack:
+            stream = stack.enter_context(socket.socket())
+            datagrams = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+            stream.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            stream.bind((HOST, 0))
+            try:
+                datagrams.bind(stream.getsockname())
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+            else:
+                stack.pop_all()
+                return stream, datagrams
+
+
 class FaultProxyNetwork(FaultyNetwork):
     """Ports that lead to those of nodes."""
 
-    def __init__(self, caller: Callable[[int, int], str | None]) -> None:
-        """`caller` names the node that has connected from one port to another."""
-        super().__init__()
+    def __init__(
+        self,
+        caller: Callable[[int, int], str | None],
+        sender: Callable[[int], str | None] = lambda _: UNKNOWN,
+        seed: int = 0,
+    ) -> None:
+        """`caller` names the node that has connected from one port to another.
+
+        `sender` names the one that has a UDP port. None stands for a process outside the run.
+        """
+        super().__init__(seed)
         self._caller = caller
-        self._ports: dict[tuple[str | None, str, int], socket.socket] = {}
+        self._ports: dict[Route, socket.socket] = {}
         self._tasks: dict[asyncio.Task[None], tuple[str, ...]] = {}
-        self._silenced: set[str] = set()
+        self.datagrams = DatagramRelay(self, sender)
 
     def port(self, source: str | None, node: str, port: int) -> int:
         """The port by which `source` reaches one of a node; without `source`, any node does."""
-        if (route := (source, node, port)) not in self._ports:
-            self._ports[route] = listener = socket.create_server((HOST, 0), backlog=512)
+        if (route := Route(source, node, port)) not in self._ports:
+            listener, inlet = free_port()
+            listener.listen(512)
             listener.setblocking(False)
+            self._ports[route] = listener
             self.loop.call_soon_threadsafe(
                 self.loop.add_reader, listener, self._accept, listener, *route
             )
+            self.loop.call_soon_threadsafe(self.datagrams.serve, route, inlet)
         return int(self._ports[route].getsockname()[1])
 
     def destinations(self) -> dict[int, int]:
@@ -44,14 +75,21 @@ class FaultProxyNetwork(FaultyNetwork):
 
     async def silence(self, node: str) -> None:
         """Hold back all that a node sends from now on."""
-        self._silenced.add(node)
+        self.silenced.add(node)
 
-    async def revive(self, node: str) -> None:
-        """End the silence of a node that is dead, and drop all that it has left in the proxies."""
+    async def bury(self, node: str) -> None:
+        """Drop all that a silenced node, which is dead now, has left in the proxies."""
         for route, listener in [*self._ports.items()]:
             self._accept(listener, *route)
+        self.datagrams.drain()
         await self.reset(node)
-        self._silenced.discard(node)
+        self.down.add(node)
+
+    async def revive(self, node: str) -> None:
+        """End the silence of a node that is dead."""
+        await self.bury(node)
+        self.silenced.discard(node)
+        self.down.discard(node)
 
     async def reset(self, node: str) -> bool:
         """Reset the connections of a node at both ends. False if it has none."""
@@ -65,6 +103,7 @@ class FaultProxyNetwork(FaultyNetwork):
         for listener in self._ports.values():
             self.loop.remove_reader(listener)
             listener.close()
+        self.datagrams.close()
         await super()._cancel()
 
     def _accept(self, listener: socket.socket, source: str | None, node: str, port: int) -> None:
@@ -87,7 +126,7 @@ class FaultProxyNetwork(FaultyNetwork):
             for end in ends:
                 end.close()
 
-        if source is None:  # It is gone, and may have been behind a partition.
+        if source is None or (source == UNKNOWN and self.is_silenced(source)):
             return close()
         task = self.loop.create_task(self._connect(*ends, (source, node), port))
         self._tasks[task] = source, node
@@ -107,7 +146,7 @@ class FaultProxyNetwork(FaultyNetwork):
 
     async def _dial(self, far: socket.socket, node: str, port: int) -> None:
         """The caller is connected already and cannot try again, so a living node gets a moment."""
-        for _ in range(0 if node in self._silenced else _DIALS):
+        for _ in range(0 if node in self.silenced else _DIALS):
             with suppress(ConnectionRefusedError, ConnectionAbortedError):
                 return await self.loop.sock_connect(far, (HOST, port))
             await asyncio.sleep(0.02)
@@ -128,5 +167,7 @@ class FaultProxyNetwork(FaultyNetwork):
     async def _passage(self, link: Link) -> None:
         if delay := self.delay(link):
             await asyncio.sleep(delay)
-        while self.is_cut(link) or link[0] in self._silenced:
-            await self.changed.wait()
+        await self.wait_while(link, self._is_closed)
+
+    def _is_closed(self, link: Link) -> bool:
+        return self.is_cut(link) or link[0] in self.silenced
