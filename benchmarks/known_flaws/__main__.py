@@ -9,16 +9,23 @@ With `--correct` the setups run without a flaw, and the exit status is 1 for a f
 from __future__ import annotations
 
 import argparse
+import json
+import os
 import sys
 from collections import Counter, defaultdict
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, replace
 from fnmatch import fnmatch
 from pathlib import Path
+from statistics import median
 from tempfile import mkdtemp
 
 from ...api.catalog.targets import faults_named, find_target, with_settings
 from ...api.functions.stress_logs import validate_apart
-from ...checkers.code.stress.run import StressSettings, run
+from ...api.running.nodes.stress_guides import with_waypoints
+from ...checkers.code.nodes.waypoints import Waypoint
+from ...checkers.code.stress.events import EventLogOutcome
+from ...checkers.code.stress.run import StressRunResult, StressSettings, run
 from ...checkers.code.stress.search import schedule_of
 from ...support import programs, toml
 from ...support.errors import UsageError
@@ -35,6 +42,7 @@ class FlawGroup:
     flaws: list[str]
     set: tuple[str, ...] = ()
     faults: str = ""
+    later_faults: str = ""
     why: str = ""
 
 
@@ -45,30 +53,98 @@ def known_flaws() -> list[FlawGroup]:
     groups = [
         one.decoded(FlawGroup) for key in ("setups", "cannot_show") for one in top[key].rows()
     ]
-    return [replace(x, set=(*shared, *x.set), faults=x.faults or faults) for x in groups]
-
-
-def _tried(group: FlawGroup, flaws: list[str], given: argparse.Namespace) -> tuple[str, str]:
-    """The outcome for a setup, and its details."""
-    target = with_settings(find_target(group.target, None, None), group.set, flaws)
-    target = target.with_faults(faults_named(given.faults or group.faults))
-    empty = 0
-    for seed in range(given.seed, given.seed + given.runs):
-        setup = StressSettings(
-            target, seed, Deadline(given.seconds + _SPARE), validator=validate_apart
+    later = top.take("later_faults", str)
+    return [
+        replace(
+            group,
+            set=(*shared, *group.set),
+            faults=group.faults or faults,
+            later_faults=group.later_faults or group.faults or later,
         )
+        for group in groups
+    ]
+
+
+@dataclass(frozen=True)
+class RunRecord:
+    """A finished run, with its processor seconds and the machine's load at its end."""
+
+    setup: str
+    violation: str
+    is_empty: bool
+    cost: float
+    load: float
+
+
+class Runs:
+    """Makes runs, unless the file of `--resume` has them."""
+
+    def __init__(self, given: argparse.Namespace) -> None:
+        self._given = given
+        self.used: list[RunRecord] = []
+        self._waypoints: dict[tuple[str, int], Mapping[str, Sequence[Waypoint]]] = {}
+        self._known: dict[str, RunRecord] = {}
+        if given.resume and given.resume.exists():
+            for line in given.resume.read_text(encoding="utf-8").splitlines():
+                record = RunRecord(**json.loads(line))
+                self._known[record.setup] = record
+
+    def outcome(self, group: FlawGroup, flaws: list[str]) -> tuple[str, str]:
+        """The outcome for a setup, and its details."""
+        given = self._given
+        empty = 0
+        for seed in range(given.seed, given.seed + given.runs):
+            is_steered = seed > 0 and not given.unsteered
+            faults = given.faults or (group.later_faults if is_steered else group.faults)
+            record = self._record(group, flaws, faults, seed)
+            self.used.append(record)
+            if record.violation:
+                return "found", f"seed {seed}, {faults}: {record.violation}"
+            empty += record.is_empty
+        doubt = f"{empty} of {given.runs} runs showed nothing or were not decided"
+        return "not found", doubt if empty else ""
+
+    def _record(self, group: FlawGroup, flaws: list[str], faults: str, seed: int) -> RunRecord:
+        given = self._given
+        words = [group.target, *flaws, *group.set, faults, f"seed={seed}", f"{given.seconds:g}s"]
+        if (setup := " ".join(words)) in self._known:
+            return self._known[setup]
+        before = _processor_seconds()
+        result = self._run(group, flaws, faults, seed)
+        if result.interrupted:
+            raise KeyboardInterrupt
+        logs = result.validated
+        record = RunRecord(
+            setup=setup,
+            violation=result.reason if result.violated else "",
+            is_empty=bool(result.reason) or not logs or logs.verdict is not EventLogOutcome.VALID,
+            cost=_processor_seconds() - before,
+            load=os.getloadavg()[0],
+        )
+        if given.resume:
+            with given.resume.open("a", encoding="utf-8") as file:
+                file.write(f"{json.dumps(asdict(record))}\n")
+        return record
+
+    def _run(self, group: FlawGroup, flaws: list[str], faults: str, seed: int) -> StressRunResult:
+        given = self._given
+        target = with_settings(find_target(group.target, None, None), group.set, flaws)
+        target = target.with_faults(faults_named(faults))
+        if target.rates.get("steered"):
+            key = group.target, len(target.nodes)
+            target = with_waypoints(replace(target, waypoints=self._waypoints.get(key, {})))
+            self._waypoints[key] = target.waypoints
+        deadline = Deadline(given.seconds + _SPARE)
+        setup = StressSettings(target, seed, deadline, validator=validate_apart)
         with programs.scratch_folder() as folder:
             name = f"{group.target}.{''.join(flaws)}.{seed}."
             place = Path(mkdtemp(prefix=name, dir=given.keep or folder))
-            result = run(setup, schedule_of(setup), place, given.seconds)
-        if result.interrupted:
-            raise KeyboardInterrupt
-        if result.violated:
-            return "found", f"seed {seed}: {result.reason}"
-        logs = result.validated
-        empty += bool(result.reason) or not logs or logs.verdict.value != "valid"
-    doubt = f"{empty} of {given.runs} runs showed nothing or were not decided"
-    return "not found", doubt if empty else ""
+            return run(setup, schedule_of(setup), place, given.seconds)
+
+
+def _processor_seconds() -> float:
+    times = os.times()
+    return times.user + times.system + times.children_user + times.children_system
 
 
 def _arguments() -> argparse.Namespace:
@@ -80,14 +156,18 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=12, help="the time under faults in a run")
     parser.add_argument("--seed", type=int, default=0, help="the seed of the first run")
     parser.add_argument("--faults", help="other faults for all setups, as in `quorate stress`")
+    parser.add_argument("--unsteered", action="store_true", help="only aimed faults, for all seeds")
     parser.add_argument("--correct", action="store_true", help="run each setup without a flaw")
     parser.add_argument("--keep", metavar="DIR", help="an existing folder for histories and logs")
+    parser.add_argument("--resume", type=Path, metavar="FILE", help="keep and reuse runs there")
     return parser.parse_args()
 
 
 def main() -> int:
     """Print a row for each flaw as it is done, and then the counts."""
-    given, targets = _arguments(), defaultdict[str, Counter[str]](Counter)
+    given = _arguments()
+    runs = Runs(given)
+    targets = defaultdict[str, Counter[str]](Counter)
     for group in known_flaws():
         rows = {
             f"{group.target}/{flaw}": [flaw]
@@ -99,7 +179,7 @@ def main() -> int:
         for name, flaws in rows.items():
             try:
                 word, detail = (
-                    ("cannot show", group.why) if group.why else _tried(group, flaws, given)
+                    ("cannot show", group.why) if group.why else runs.outcome(group, flaws)
                 )
             except UsageError as error:  # such as a database that is not installed
                 word, detail = "not tried", str(error).partition("\n")[0]
@@ -110,6 +190,10 @@ def main() -> int:
         return 1
     for name, counts in [*targets.items(), (f"all {every.total()}", every)]:
         print(f"{name}: {', '.join(f'{n} {word}' for word, n in counts.most_common())}")
+    if runs.used:
+        minutes = sum(record.cost for record in runs.used) / 60
+        load = median(record.load for record in runs.used)
+        print(f"runs: {len(runs.used)}, processor minutes: {minutes:.1f}, median load: {load:.1f}")
     return int(given.correct and every["found"] > 0)
 
 
