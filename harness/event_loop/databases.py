@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary, WeakSet
 
 from ...support.omissions import Omission, OmissionKind
 from .resources import Point, PointKind
-from .scheduler import HostDied, Scheduler, TaskGroup, unscheduled
+from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
 from .threaded.threads import current_group, local
@@ -47,6 +47,8 @@ class SqliteDatabases:
         self._announced: set[object] = set()
         """The threads whose next commit has had its point."""
         self._has_blobs = False
+        self.stale_use = ""
+        """A line at which living code has used a connection that a crash had closed."""
         self._committed: set[tuple[TaskGroup, object]] = set()
         """The hosts and threads with a commit that no point has followed yet."""
         self._unseen: dict[str, None] = {}
@@ -178,6 +180,8 @@ class SqliteDatabases:
         for connection in [x for x, owner in self._owners.items() if owner is host]:
             close(connection, self._readers_of(connection))
             del self._owners[connection]
+            if self._has_no_steps and type(connection) is _weakly_referable():
+                connection.__class__ = _closed_by_a_crash()
         return ""
 
     def is_held_by(self, host: TaskGroup) -> bool:
@@ -232,3 +236,22 @@ def _weakly_referable() -> type:
     """A class of connections that differs from SQLite's own only in that."""
     base = sqlite_module().Connection
     return type(base.__name__, (base,), {"__slots__": ("__weakref__",), "__module__": "sqlite3"})
+
+
+@cache
+def _closed_by_a_crash() -> type:
+    """A class for a dead host's connections. An argument or a global may still refer to one."""
+    base = _weakly_referable()
+
+    def noting(name: str) -> Callable[..., Any]:
+        def method(*args: Any, **options: Any) -> Any:
+            if (scheduler := here.scheduler) is not None:
+                if (host := current_group()) is not None and host.dead:
+                    raise HostDied
+                scheduler.databases.stale_use = scheduler.files.line()
+            return getattr(base, name)(*args, **options)
+
+        return method
+
+    names = "__enter__", "cursor", "execute", "executemany", "executescript"
+    return type(base.__name__, (base,), {"__slots__": (), **{name: noting(name) for name in names}})

@@ -280,6 +280,9 @@ def _judged(
         who = loop.threads.blocked or "it"
         text = f"{who} waits in native code{where}, while all other threads stand still"
         return AbortReason(AbortKind.ESCAPED, f"{text}; then {ending.text}")
+    if (line := loop.databases.stale_use) and ending.exception.endswith("ProgrammingError"):
+        text = f"a connection to SQLite has outlived the crash that closed it ({line})"
+        return AbortReason(AbortKind.ESCAPED, f"{text}; connect in each call, or before the first")
     if loop.scheduler.has_waited_long:
         ending = replace(ending, timed_out=True)
     return None if hurried else ending  # the hurried clock fires the program's time-outs

@@ -569,9 +569,8 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        alive = [
-            thread for thread in threads.alive.values() if not (thread.group and thread.group.held)
-        ]
+        every = threads.alive.values()
+        alive = (x for x in every if not (x.group and (x.group.held or x.group.dead)))
         is_busy = any(thread.name and not thread.real.daemon for thread in alive)
         return not is_busy and all(job.done() for job in threads.jobs)
 

@@ -3,7 +3,11 @@
 import asyncio
 import json
 import os
+import sqlite3
 import sys
+import tempfile
+import threading
+from contextlib import suppress
 from functools import partial
 from itertools import product
 from pathlib import Path
@@ -77,6 +81,37 @@ def test_a_kill_ends_the_transaction_on_a_connection_that_the_host_was_given(mov
     shared = partial(bank, call, move, is_shared=True)
     assert_found(shared, False, faults=("kill=call",))
     assert_quiet(shared, True, faults=("kill=call",))
+
+
+def test_nobody_waits_for_a_thread_that_has_caught_the_death_of_its_host():
+    async def node(work):
+        stop = threading.Event()
+
+        def serve():  # as the worker of aiosqlite does
+            with suppress(BaseException):
+                work()
+            stop.wait()
+
+        threading.Thread(target=serve).start()
+        await asyncio.sleep(5)
+        stop.set()
+
+    assert_quiet(bank, lambda work: asyncio.run(node(work)), by_commit, True)
+
+
+def test_a_connection_that_outlives_its_crash_is_a_doubt_and_no_failure():
+    def work(path, kept):
+        kept[:] = kept or [sqlite3.connect(path)]
+        kept[0].cursor().execute("pragma user_version = 1")
+        kept[0].close()
+
+    def main():
+        with tempfile.TemporaryDirectory() as folder:
+            call(work, f"{folder}/db", [])
+
+    found = searched(main, faults=["crash=call"], schedules=RUNS)
+    assert (found.failure, kinds(found)) == (None, [OmissionKind.ESCAPED_RUNS])
+    assert "connect in each call" in str(found)
 
 
 def test_a_crash_comes_after_the_last_commit():
