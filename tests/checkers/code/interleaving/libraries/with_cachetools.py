@@ -1,4 +1,5 @@
 import threading
+from contextlib import suppress
 
 from cachetools import LRUCache, TTLCache, cached
 
@@ -28,11 +29,16 @@ def expiring(lock=None):
     def settings():
         return "loaded"
 
+    def client():
+        # Without a lock, a half-made entry also causes these. The report is about KeyError.
+        with suppress(*(() if lock else (TypeError, AttributeError))):
+            settings()
+
     settings()
     now = 20
-    in_threads(settings, settings)
+    in_threads(client, client)
     now = 40
-    settings()
+    client()
 
 
 def expiring_with_a_lock():
