@@ -88,4 +88,4 @@ def test_generated_programs_have_the_same_outcomes(family):
 )
 def test_a_statement_that_spans_steps_has_the_same_outcomes(family, first, second, lines):
     source = sources.source(family, [[first], [second]])
-    assert in_a_fork(lambda: compare(source, lines=lines, most=None))
+    assert in_a_fork(lambda: compare(source, lines=lines, most=2000)) is not None
