@@ -282,9 +282,11 @@ class TcpCluster(ProcessCluster):
         """Also reset connections, and tear writes."""
         if fault.kind == "reset" and self.network.run(self.network.reset(fault.nodes[0])):
             self.network.struck.add(fault)
+        if not fault.torn:
+            return super().begin(fault)
         node, random = self.nodes[fault.nodes[0]], Random(fault.number)
         tree, group, data = node.tree, node.group, node.place.data
-        if not (fault.torn and group.torn and tree and node.up):
+        if not (group.torn and tree and node.up):
             return super().begin(fault)
         if group.tear:
             super().begin(fault)

@@ -15,6 +15,7 @@ from quorate.checkers.code.stress.links.proxies import FaultProxyNetwork, free_p
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.stress.runs import events, isolate, strike, troubles, wait_for
+from quorate.tests.depth import when_deep
 
 THERE = "n1", "n2"
 BACK = "n2", "n1"
@@ -174,16 +175,17 @@ while True:
 
 
 @pytest.mark.usefixtures("quorate")
-@pytest.mark.parametrize("primary", ["{n1.peer}", "{n1.public.peer}"])
+@pytest.mark.parametrize("primary", ["{n1.peer}", *when_deep("{n1.public.peer}")])
 def test_a_store_works_through_its_links(primary):
     def serves_everywhere(found):
         served = {event["node"] for event in events(found) if event["type"] == "ok"}
         return len(served) == 3 and not found.reason
 
     Path("udp.toml").write_text(TARGET.replace("PRIMARY", primary))
-    found = strike("udp.toml", [isolate("n1", 0, 0.5)], 1.5, until=serves_everywhere)
+    faults = [isolate("n1", 0, 0.5), ScheduledFault(1, "loss", 0, 0.5, amount=1)]
+    found = strike("udp.toml", faults, 1.5, until=serves_everywhere)
     assert not troubles(found)
-    assert found.injected[0].struck
+    assert [injected.struck for injected in found.injected] == [True, True]
     assert OmissionKind.BYPASSED_LINK not in {gap.kind for gap in found.gaps}
 
 

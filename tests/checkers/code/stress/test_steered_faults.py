@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from contextlib import closing
 from itertools import groupby, islice, permutations
 from pathlib import Path
@@ -46,9 +45,9 @@ def test_a_cluster_that_no_trace_fits_is_refused():
         steered("multi-paxos", "nodes=1")
 
 
-def test_nodes_hear_and_crash_in_the_order_of_the_trace():
+def test_nodes_hear_and_crash_in_the_order_of_the_trace(manual_clock):
     """All nodes send to all without a pause, so whatever is let through shows."""
-    target = steered("two-phase-commit", "timeout=0.05")
+    target = steered("two-phase-commit")
     seen = []
 
     async def chatter(link):
@@ -67,19 +66,24 @@ def test_nodes_hear_and_crash_in_the_order_of_the_trace():
         fault = ScheduledFault(1, "steered", 0, 1, guide="C07-yes-not-forced", seed=2)
         steering = ProcessSteering(Mock(cluster=cluster, successes=int), fault)
         for _ in steering.follow():
-            time.sleep(0.001)
+            network.run(asyncio.sleep(0))
+            manual_clock.advance(0.01)
         steering.end()
         assert not any(map(network.is_held, permutations(NODES, 2)))
     (coordinator, voter), *rest = (step for step, _ in groupby(seen))
     assert rest[:3] == [(voter, coordinator), ("crash", voter), ("end", voter)]
 
 
-@pytest.mark.parametrize("is_flawed", [False, *when_deep(True)])
-def test_steering_alone_shows_a_stale_cache(is_flawed):
+@pytest.mark.parametrize(
+    ("is_flawed", "timeout"), [(False, 0.5), *when_deep((False, 2), (True, 2))]
+)
+def test_steering_alone_shows_a_stale_cache(is_flawed, timeout):
     store = Path("store.py")
     if not is_flawed:
         store.write_text(store.read_text().replace("None if value else cache.get(key)", "None"))
-    setup = StressSettings(steered("two-phase-commit", "rate=60", "timeout=2"), 0, Deadline(600))
+    setup = StressSettings(
+        steered("two-phase-commit", "rate=60", f"timeout={timeout}"), 0, Deadline(600)
+    )
     for seconds in (3, 20, 60):
         found = run(setup, schedule_of(setup), Path(mkdtemp(dir=".")), seconds)
         if found.violated or not (is_flawed or found.reason):
