@@ -25,9 +25,9 @@ from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import LazyIterable
-from ..core.typing_rules import is_positional
+from ..core.typing_rules import is_positional, without_none
 from ..dispatch import blocks, hooks
-from . import arguments, comprehensions, slices, streams
+from . import arguments, comprehensions, none_checks, slices, streams
 
 
 def _key(
@@ -178,9 +178,12 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
             body.expression(one).type == types.BOOL for one in node.args[1:]
         )
         body.unit.names = names
-        if not truths and not isinstance(kind, types.RecordType | types.SeqType):
+        if not truths and not isinstance(without_none(kind), types.RecordType | types.SeqType):
             return None
     block, elements = blocks.PureBlock(body, node), body.stream(given["iterable"])
+    if "key" not in given and _compares_each(body, node):
+        present = none_checks.present(body, elements.value, node, "an argument of {} is None")
+        elements = elements._replace(value=present)
     taken = dict(body.unit.names)
     default = _default(block, given.get("default"), elements.value)
     numbers = all(isinstance(one.type, types.IntType) for one in (elements.value, default) if one)
@@ -213,6 +216,12 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
         test = construct.junction(Op.OR, [_is_empty(found), better])
         block.loop(elements.binders, *inner.out, If(test, (block.set(found, block.listed(value)),)))
     return _result(block, found, elements, default)
+
+
+def _compares_each(body: Builder, node: ast.Call) -> bool:
+    """True if None in any argument of `min` or `max` raises. An own `__lt__` may accept it."""
+    written = [argument for argument in node.args if not isinstance(argument, ast.Starred)]
+    return len(written) > 1 and SpecFeature.SPECIAL not in body.shape.resolver.features
 
 
 def _by_method(block: blocks.PureBlock, elements: LazyIterable, *, largest: bool) -> Local:

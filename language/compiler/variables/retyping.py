@@ -2,7 +2,7 @@
 
 A local of the IR has one type. At the top level of a function no earlier value can come back, so
 the name gets a new local there. `queue = self.a if c else self.b` becomes a branch with the rest of
-the function in each arm.
+the function in each arm. A name that is never read gets a new local anywhere.
 """
 
 from __future__ import annotations
@@ -36,11 +36,26 @@ def _is_top_level(body: Builder, target: ast.expr) -> bool:
 def release(body: Builder, target: ast.Name, value: Expr) -> None:
     """Take a name from its local if that cannot hold a value. `block` gives it back at its end."""
     found = body.names.get(target.id)
-    if not isinstance(found, Local) or not aliases.may_be_live(value.type):
+    if not isinstance(found, Local):
         return
     old = body.unit.type_of(found.name, found.type)
-    if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
+    if join(old, value.type) is not None:
+        return
+    are_collections = aliases.may_be_live(old) and aliases.may_be_live(value.type)
+    if (are_collections and _is_top_level(body, target)) or _is_discarded(body, target):
         body.states[RetypedLocals].names.append((target.id, body.names.pop(target.id)))
+
+
+def _is_discarded(body: Builder, target: ast.Name) -> bool:
+    """True for a name that the function assigns and never reads, such as `_`."""
+    is_assigned = False
+    for node in ast.walk(body.node):
+        match node:
+            case ast.Name(target.id, ast.Store()):
+                is_assigned = True
+            case ast.Name(target.id) | ast.AugAssign(ast.Name(target.id)) | ast.Nonlocal():
+                return False
+    return is_assigned
 
 
 def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
