@@ -18,7 +18,7 @@ from ....support.shrinking import shrink
 from .coverage import expected_faults
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
 from .schedule import ScheduledFault, draw, draw_aimed, packed, with_guides
-from .steering import usual_seconds
+from .steering import STEERED_CRASH, usual_seconds
 
 _AFTER = 1.0  # seconds for which clients go on after the last fault of a repetition
 _TRIES = 2  # A run of real processes may miss what it could show.
@@ -126,7 +126,7 @@ def _before_failure(outcome: StressRunResult) -> tuple[ScheduledFault, ...]:
     faults, judged = [x.fault for x in outcome.injected if x.start <= logged], outcome.judgement
     if judged is not None and judged.wrong is not None:
         early = [text for at, text in judged.history.faults if at < judged.wrong]
-        del faults[sum(not text.startswith(("end-", "exit")) for text in early) :]
+        del faults[sum(not text.startswith(("end-", "exit", STEERED_CRASH)) for text in early) :]
     return tuple(dict.fromkeys(faults))
 
 

@@ -18,6 +18,9 @@ from ..nodes.waypoints import Waypoint, hosts_in, reordered
 from .clients import ClientPool
 from .schedule import Link, ScheduledFault
 
+STEERED_CRASH = "steered-crash"
+"""A line of the history for a part of a steered fault."""
+
 # In time-outs of the target
 _REACTION = 0.1
 _LONGEST_WAIT = 2
@@ -66,8 +69,8 @@ class ProcessSteering:
         """Take back all that has been done to clients, links and nodes."""
         self._clients.direct(None)
         self._open(self._links)
-        while self._crashes:
-            self._cluster.end(self._crashes.popitem()[1])
+        for host in [*self._crashes]:
+            self._restart(host)
 
     def _placed(self, waypoints: Sequence[Waypoint]) -> Generator[None, None, list[Waypoint]]:
         """Let the cluster work, and give each host of the trace a node.
@@ -95,7 +98,7 @@ class ProcessSteering:
         if kind is Kind.RESTART:  # Some specs crash in the same step.
             yield from self._crash(waypoint, later)
         if host in self._crashes and not kind.is_fault:  # Others have no step for a restart.
-            self._cluster.end(self._crashes.pop(host))
+            self._restart(host)
             yield from self._await_start([host])
         match kind:
             case Kind.DELIVER:
@@ -174,9 +177,14 @@ class ProcessSteering:
             if is_sent and step.peer == host and step.label.kind is Kind.DELIVER:
                 yield from self._deliver(step)
         self._crashes[host] = replace(self._fault, kind="crash", nodes=(host,))
+        self._clients.journal.write("nemesis", "info", STEERED_CRASH, value=host)
         self._cluster.begin(self._crashes[host])
         self._network.struck.add(self._fault)
         self._met.clear()
+
+    def _restart(self, host: str) -> None:
+        self._cluster.end(self._crashes.pop(host))
+        self._clients.journal.write("nemesis", "info", f"end-{STEERED_CRASH}", value=host)
 
     def _linger(self) -> Iterator[None]:
         """Let clients see the last state, and maybe lose the messages that never arrived."""

@@ -46,11 +46,16 @@ def test_other_braces_stay_text(views):
 
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="Redis is not installed")
 @pytest.mark.usefixtures("guide")
-@pytest.mark.parametrize("is_shared", when_deep(True, False))
-def test_sentinels_fail_over_only_with_a_shared_address(is_shared):
+@pytest.mark.parametrize(
+    ("is_shared", "is_cut"), [(True, False), *when_deep((True, True), (False, True))]
+)
+def test_sentinels_fail_over_only_with_a_shared_address(is_shared, is_cut):
     target = Path("sentinel.toml")
     if not is_shared:
         target.write_text(target.read_text().replace("primary1.public.", "primary1."))
+    if not is_cut:
+        assert not troubles(strike(str(target), [], 1))
+        return
     nodes = "sentinel1", "sentinel2", "sentinel3", "primary1", "replica1"
     # A Sentinel asks the primary for its replicas every ten seconds.
     found = strike(str(target), [isolate("primary1", 12, 12, nodes)], 28, "rate=10")

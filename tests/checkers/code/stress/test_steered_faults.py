@@ -21,7 +21,7 @@ from quorate.checkers.code.stress.steering import ProcessSteering
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
-from quorate.tests.checkers.code.stress.runs import NODES, troubles
+from quorate.tests.checkers.code.stress.runs import NODES, events, troubles
 from quorate.tests.depth import when_deep
 
 pytestmark = pytest.mark.usefixtures("guide")
@@ -43,6 +43,20 @@ def test_each_trace_has_its_turn():
 def test_a_cluster_that_no_trace_fits_is_refused():
     with pytest.raises(UsageError, match="nothing to steer by"):
         steered("multi-paxos", "nodes=1")
+
+
+def test_the_crash_of_a_trace_is_in_the_history_and_is_taken_back():
+    target = steered("two-phase-commit", "rate=20", "timeout=0.3")
+    fault = ScheduledFault(1, "steered", 0, 1, NODES, guide="blocking")
+    for seconds in (2, 8, 30):
+        found = run(
+            StressSettings(target, 0, Deadline(600)), [fault], Path(mkdtemp(dir=".")), seconds
+        )
+        lines = [event["f"] for event in events(found) if event["process"] == "nemesis"]
+        if "steered-crash" in lines:
+            break
+    assert lines == ["steered", "steered-crash", "end-steered-crash", "end-steered"]
+    assert not found.notes
 
 
 def test_nodes_hear_and_crash_in_the_order_of_the_trace(manual_clock):
@@ -75,7 +89,7 @@ def test_nodes_hear_and_crash_in_the_order_of_the_trace(manual_clock):
 
 
 @pytest.mark.parametrize(
-    ("is_flawed", "timeout"), [(False, 0.5), *when_deep((False, 2), (True, 2))]
+    ("is_flawed", "timeout"), [(False, 0.3), *when_deep((False, 0.5), (False, 2), (True, 2))]
 )
 def test_steering_alone_shows_a_stale_cache(is_flawed, timeout):
     store = Path("store.py")
@@ -84,7 +98,7 @@ def test_steering_alone_shows_a_stale_cache(is_flawed, timeout):
     setup = StressSettings(
         steered("two-phase-commit", "rate=60", f"timeout={timeout}"), 0, Deadline(600)
     )
-    for seconds in (3, 20, 60):
+    for seconds in (3, 6, 20, 60):
         found = run(setup, schedule_of(setup), Path(mkdtemp(dir=".")), seconds)
         if found.violated or not (is_flawed or found.reason):
             break
