@@ -17,7 +17,7 @@ from ...explorer.kernels.swarm import fields as f
 from ..stepper import WITNESSES, CompiledStepper
 from ..walk import RandomWalk, RandomWalker
 from .phases import draw_paused, draw_phase
-from .views import MOST_VARIABLES, draw_views, items_of, node_bits
+from .views import MOST_VARIABLES, Column, columns_of, draw_views, node_bits
 
 _PHASES = 256
 _LINKS = 1 << 21
@@ -42,7 +42,7 @@ class NativeWalker:
         native = stepper.native
         self._words = native.words
         self._places = {v.name: native.codec.layout.parts[v.name] for v in stepper.ir.variables}
-        self._items = {name: items_of(place) for name, place in self._places.items()}
+        self._columns = [column for named in self._places.items() for column in columns_of(*named)]
         self._control[f.WORDS] = native.words
         self._control[f.ACTION_COUNT] = len(stepper.ir.actions)
         self._control[f.INITIAL_COUNT] = len(stepper.initial)
@@ -126,10 +126,9 @@ class NativeWalker:
         self._allocate(f.POINTS_END, _POINT_WORDS + f.POINT_HEAD + self._words)
         self._control[f.POINTS_LIMIT] = self[f.POINTS_END] + 8 * _POINT_WORDS
         self._write_phases()
-        names = [name for name, items in self._items.items() if any(items)]
-        names = self._chance.sample(names, min(len(names), MOST_VARIABLES))
-        self._write_variables(names)
-        self._write_views(names)
+        columns = self._chance.sample(self._columns, min(len(self._columns), MOST_VARIABLES))
+        self._write_variables(columns)
+        self._write_views([column.variable for column in columns])
 
     def _write_phases(self) -> None:
         kinds = [action.kind for action in self._stepper.ir.actions]
@@ -142,22 +141,22 @@ class NativeWalker:
         self._fill(f.PHASES, b"".join(table))
         self._control[f.PHASE_COUNT] = _PHASES
 
-    def _write_variables(self, names: list[str]) -> None:
+    def _write_variables(self, columns: list[Column]) -> None:
         self._leaves.clear()
         table: list[int] = []
-        for number, name in enumerate(names):
+        for number, column in enumerate(columns):
             leaves = array("Q")
-            for item in self._items[name]:
+            for item in column.items:
                 for count, leaf in enumerate(item, 1):
                     leaves.extend((*leaf, count == len(item)))
             self._leaves.append(leaves)
             address, words = leaves.buffer_info()
-            place = self._places[name]
+            place = self._places[column.variable]
             table += place.word, place.word + place.layout.size
             table.append(place.bits if place.layout.small else _ALL)
             table += address, address + 8 * words, 2 * number
         self._fill(f.VARIABLES, _packed(table))
-        self._control[f.VARIABLE_COUNT] = len(names)
+        self._control[f.VARIABLE_COUNT] = len(columns)
 
     def _write_views(self, names: list[str]) -> None:
         properties = self._stepper.ir.properties

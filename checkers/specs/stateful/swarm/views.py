@@ -57,24 +57,49 @@ def draw_views(variables: int, claimed: Sequence[int], chance: random.Random) ->
     return list(dict.fromkeys(views))
 
 
-def items_of(variable: FieldPosition) -> list[list[Leaf]]:
-    """The leaves of each item of a variable."""
+class Column(NamedTuple):
+    """A variable, or one field of all objects in it, with the leaves of each item."""
+
+    variable: str
+    items: list[list[Leaf]]
+
+
+def columns_of(name: str, variable: FieldPosition) -> Iterator[Column]:
+    """The parts of a variable that views choose from. Whole objects would nearly always be new."""
     variable = _unwrapped(variable)
-    items = _elements(variable) if _is_unordered(variable.layout.kind) else []
-    return [list(_leaves(item, "")) for item in items or [variable]]
+    if object_fields := _object_fields(variable):
+        columns = [[_inside(item, part) for item in _elements(variable)] for part in object_fields]
+    elif _is_unordered(variable.layout.kind):
+        columns = [_elements(variable) or [variable]]
+    else:
+        columns = [[variable]]
+    for column in columns:
+        items = [list(_leaves(item, "")) for item in column]
+        if any(items):
+            yield Column(name, items)
 
 
 def node_bits(variables: Iterable[FieldPosition]) -> list[list[int]]:
-    """For each type that is the key of some maps, the bits that each of its values has in them."""
+    """For each set of nodes, the bits that each node has in maps or in a list of objects."""
     found: dict[types.Type, list[int]] = {}
     for variable in map(_unwrapped, variables):
         kind = variable.layout.kind
-        if isinstance(kind, types.MapType) and (elements := _elements(variable)):
-            masks = found.setdefault(kind.key, [0] * len(elements))
+        is_by_node = isinstance(kind, types.MapType) or _object_fields(variable)
+        if is_by_node and (elements := _elements(variable)):
+            key = kind.key if isinstance(kind, types.MapType) else kind
+            masks = found.setdefault(key, [0] * len(elements))
             for index, element in enumerate(elements):
                 masks[index] |= bits_of(element)
     of_nodes = [masks for key, masks in found.items() if isinstance(key, types.NodeType)]
     return of_nodes or list(found.values())
+
+
+def _object_fields(place: FieldPosition) -> list[FieldPosition]:
+    """The fields of the items of a list or a map, if those are mutable objects, such as nodes."""
+    match place.layout:
+        case ArrayLayout(item=StructLayout(kind=types.RecordType() as kind, parts=parts)):
+            return list(parts.values()) if types.is_mutable(kind) else []
+    return []
 
 
 def _is_unordered(kind: types.Type) -> bool:

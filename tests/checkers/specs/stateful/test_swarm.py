@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Annotated
 
 import pytest
@@ -10,7 +11,8 @@ from quorate.api.running.instances import build
 from quorate.benchmarks.deep_flaws.cases import flaw_cases
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.stateful.swarm import native, search
+from quorate.checkers.specs.explorer.states.layout import StateLayout
+from quorate.checkers.specs.stateful.swarm import native, search, views
 from quorate.checkers.specs.stateful.swarm.limits import NOT_SHRUNK, SwarmLimits
 from quorate.checkers.specs.stateful.swarm.plain import swarm_under_cpython
 from quorate.language import Instance, Spec, action, between, instantiate, invariant, require
@@ -130,6 +132,27 @@ def test_an_error_ends_the_search_unless_runs_may_go_past_it(engine) -> None:
     result = engine(Failing, past_errors=True, runs=20)
     assert result.verdict is Verdict.INCONCLUSIVE
     assert OmissionKind.PAST_ERROR in {omission.kind for omission in result.omissions}
+
+
+@dataclass
+class Replica:
+    view: int = 0
+    voted: bool = False
+
+
+class Replicas(Spec):
+    replicas: list[Replica] = [Replica() for _ in range(4)]  # noqa: RUF012
+
+    @action
+    def advance(self, number: Annotated[int, between(0, 3)]) -> None:
+        self.replicas[number].view += 1
+
+
+def test_objects_in_a_list_count_as_nodes_and_their_fields_as_variables() -> None:
+    place = StateLayout.of(instantiate(Replicas).ir.variables).parts["replicas"]
+    assert [len(column.items) for column in views.columns_of("replicas", place)] == [4, 4]
+    (masks,) = views.node_bits([place])
+    assert len(set(masks)) == 4
 
 
 def test_full_buffers_only_begin_another_round(monkeypatch) -> None:
