@@ -31,6 +31,7 @@ from .classes import (
     WITH_PLAIN_ATTRIBUTES,
     attributes_of,
     class_attribute,
+    forget_classes,
     is_plain_key,
     is_special,
     native_base,
@@ -340,7 +341,7 @@ def store_attribute(log: AccessLog, owner: Any, name: str, *, deletes: bool = Fa
     kind = type(descriptor)
     log.read(_CLASSES, log.name(name))
     if base is type and is_special(name):
-        native_base.cache_clear()
+        forget_classes()
         log.opaque()
     elif base not in WITH_PLAIN_ATTRIBUTES or _is_library(owner, base):
         log.opaque()

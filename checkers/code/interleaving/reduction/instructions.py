@@ -80,7 +80,7 @@ def operations_of(code: CodeType) -> dict[int, Operation]:
     """By their offsets, the instructions that another thread could notice or influence."""
     instructions = list(dis.get_instructions(code))
     tops = stack_tops(code, instructions)
-    found = {}
+    found: dict[int, Operation] = {}
     offsets = []
     for instruction in instructions:
         offsets.append(instruction.offset)
