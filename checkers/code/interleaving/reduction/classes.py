@@ -37,7 +37,7 @@ CURSORS: frozenset[type] = frozenset(
     )
 )
 """The iterators that only go through one collection."""
-ADAPTERS: frozenset[type] = frozenset(
+ADAPTERS: frozenset[type] = frozenset[Any](
     {enumerate, zip, map, filter, reversed, type(iter(int, 0))}
     | {itertools.count, itertools.chain, itertools.islice, itertools.repeat}
 )

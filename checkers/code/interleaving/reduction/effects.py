@@ -81,7 +81,7 @@ def inspect(log: AccessLog, *values: Any) -> None:
     """All that a pure function may do with values, and with everything in them."""
     log.work.uses_results = True
     todo = [value for value in values if type(value) not in ATOMS]
-    seen = set()
+    seen: set[int] = set()
     for value in todo:  # It grows on the way.
         if len(seen) > _MOST_OBJECTS:
             log.opaque()
