@@ -42,9 +42,6 @@ class Definition:
     """The definitions that it may run without naming them, such as `__lt__`."""
     types: list[str] = field(default_factory=list)
     """The declarations that lead to the classes of its values."""
-    bounds: list[str] = field(default_factory=list)
-    """The conditions of its calls of `within`."""
-    assertions: list[str] = field(default_factory=list)
 
 
 def symbols_in(code: str) -> list[str]:

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from functools import cache, partial
 
 from ....reports.contents import ReportChange
 from ...catalog.settings import assignments
 from .definitions import DefinitionKind, Definitions, readable
 from .outline import DesignOutline, fairness_text
+from .step_checks import CheckChange, CheckKind, StepCheck, StepFunction, unmatched
 
 _HELPERS = (DefinitionKind.FUNCTION, DefinitionKind.VALUE)
 _LINKS = {"Claim": "claims", "Fairness": "assumptions", "Assumption": "assumptions"}
@@ -20,6 +23,8 @@ class OutlineComparison:
     def __init__(self, old: DesignOutline, new: DesignOutline) -> None:
         self.old = old
         self.new = new
+        self._old_functions = cache(partial(StepFunction, old.definitions))
+        self._new_functions = cache(partial(StepFunction, new.definitions))
 
     def is_same(self, before: str, now: str) -> bool:
         """True if a symbol of the old outline means the same as one of the new."""
@@ -93,23 +98,55 @@ class OutlineComparison:
                     yield self._change(topic, f"{helper}, which {user} uses", *texts)
 
     def changed_bounds(self) -> Iterator[ReportChange]:
-        """The calls of `within` that differ, in the steps that both revisions have."""
-        for name in self.new.steps:
-            if name not in self.old.steps:
-                continue
-            old = _bounds(self.old, name)
-            new = _bounds(self.new, name)
-            gone = [old[digest] for digest in old if digest not in new]
-            added = [new[digest] for digest in new if digest not in old]
-            if gone or added:
-                yield self._change(
-                    "Bound", f"in {name}", "; ".join(gone) or None, "; ".join(added) or None
-                )
+        """The calls of `within` that differ, except in steps that are simply new or gone."""
+        for change in self.changed_checks(CheckKind.BOUND):
+            before, now = (
+                "; ".join(check.text for check in checks) or None
+                for checks in (change.gone, change.added)
+            )
+            yield self._change("Bound", f"in {change.step}", before, now)
 
-    def lost_assertions(self) -> list[str]:
-        """The assertions of the old steps that no new step has."""
-        new = _assertions(self.new)
-        return [text for digest, text in _assertions(self.old).items() if digest not in new]
+    def changed_checks(self, kind: CheckKind) -> Iterator[CheckChange]:
+        """Yield the differences of each step. Those that may have been renamed count as one."""
+        gone = [name for name in self.old.steps if name not in self.new.steps]
+        added = [name for name in self.new.steps if name not in self.old.steps]
+        groups = [([name], [name]) for name in self.new.steps if name in self.old.steps]
+        if gone and (added or kind is CheckKind.ASSERTION):
+            groups.append((gone, added))
+        for before, now in groups:
+            functions = self._functions(self.new, now)
+            old, new = (
+                [check for function in side for check in function.checks if check.kind is kind]
+                for side in (self._functions(self.old, before), functions)
+            )
+            change = CheckChange(
+                ", ".join(now), unmatched(old, new), unmatched(new, old), functions
+            )
+            if change.gone or change.added:
+                yield change
+
+    def assertions(self) -> list[StepCheck]:
+        """The assertions of today's steps."""
+        functions = self._functions(self.new, self.new.steps)
+        checks = (check for function in functions for check in function.checks)
+        return [check for check in checks if check.kind is CheckKind.ASSERTION]
+
+    def lost_assertions(self) -> Iterator[CheckChange]:
+        """Yield each assertion that a step has lost, unless it has left with the code it guards."""
+        present = self.assertions()
+        for change in self.changed_checks(CheckKind.ASSERTION):
+            used = {function.name for function in change.functions}
+            for check in change.gone:
+                owner = check.function
+                is_dropped = owner.name not in used and owner.has_effects(owner.node)
+                if not (is_dropped and any(map(check.is_same, present))):
+                    yield replace(change, gone=[check], added=[])
+
+    def _functions(self, outline: DesignOutline, steps: Iterable[str]) -> list[StepFunction]:
+        table = outline.definitions
+        known = self._old_functions if outline is self.old else self._new_functions
+        used = table.used_by(outline.steps[name] for name in steps)
+        return [known(symbol) for symbol in used if table[symbol].kind is DefinitionKind.FUNCTION]
 
 
 def _helpers(table: Definitions, root: str) -> dict[str, str]:
@@ -122,29 +159,6 @@ def _helpers(table: Definitions, root: str) -> dict[str, str]:
             uses[helper.name] += 1
             number = uses[helper.name]
             found[helper.name if number == 1 else f"{helper.name} ({number})"] = symbol
-    return found
-
-
-def _bounds(outline: DesignOutline, step: str) -> dict[str, str]:
-    table = outline.definitions
-    used = table.used_by([outline.steps[step]])
-    return _by_digest(table, (bound for symbol in used for bound in table[symbol].bounds))
-
-
-def _assertions(outline: DesignOutline) -> dict[str, str]:
-    table = outline.definitions
-    used = table.used_by(outline.steps.values())
-    return _by_digest(table, (test for symbol in used for test in table[symbol].assertions))
-
-
-def _by_digest(table: Definitions, conditions: Iterable[str]) -> dict[str, str]:
-    """The text of each condition, with the numbers that it names."""
-    found = {}
-    for symbol in conditions:
-        used = (table[other] for other in table.used_by([symbol]))
-        numbers = [f"{value.name} = {value.text}" for value in used if value.text.isdigit()]
-        values = f" with {', '.join(numbers)}" if numbers else ""
-        found[table.digest(symbol)] = table[symbol].text + values
     return found
 
 

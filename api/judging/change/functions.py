@@ -7,14 +7,14 @@ import contextlib
 import copy
 import dis
 import inspect
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from enum import Enum
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, Protocol
 
 from ....language.base.diagnostics import read_source, syntax_nodes, syntax_tree
 from ....language.cpython.reachable_code import nested
-from ....language.declare.declarations import mark_of, within
+from ....language.declare.declarations import mark_of
 from ....language.declare.parts import NamedMixin
 from ....support.annotations import annotations_of
 from ....support.lazy_imports import resolve_lazy_imports
@@ -57,7 +57,7 @@ def read_function(function: FunctionType, symbol: str, table: SymbolTable) -> De
     rewriter.rewrite(node)
     node.name = symbol
     found.code = ast.unparse(node)
-    found.form = _without_names(node, rewriter.locals)
+    found.form = without_names(node, rewriter.locals)
     return found
 
 
@@ -88,10 +88,11 @@ def _is_source_of(node: ast.Lambda, code: CodeType) -> bool:
     return all(start <= place <= end for place in places)
 
 
-def _without_names(tree: ast.AST, names: Collection[str]) -> str:
-    """Some code with numbers in place of these names."""
+def without_names(tree: ast.AST, names: Collection[str], fixed: Sequence[str] = ()) -> str:
+    """Some code with numbers in place of these names. A `fixed` name gets its position."""
     tree = copy.deepcopy(tree)
-    numbers: dict[str, str] = {}
+    numbers = {name: f"${at}" for at, name in enumerate(fixed)}
+    names = {*names, *fixed}
     for node in ast.walk(tree):
         if isinstance(node, ast.Name) and node.id in names:
             node.id = numbers.setdefault(node.id, f"${len(numbers)}")
@@ -214,15 +215,6 @@ class _Rewriter(ast.NodeTransformer):
     def visit_ImportFrom(self, node: ast.ImportFrom) -> ast.AST:
         return self.visit_Import(node)
 
-    def visit_Assert(self, node: ast.Assert) -> ast.AST:
-        text = ast.unparse(node.test)
-        self.generic_visit(node)
-        self.definition.assertions.append(self._condition(node.test, f"assert {text}"))
-        return node
-
-    def _condition(self, node: ast.expr, text: str) -> str:
-        return self._table.described(self.definition.name, _without_names(node, self.locals), text)
-
     def visit_Call(self, node: ast.Call) -> ast.AST:
         self._called.add(node.func)
         match node:
@@ -232,11 +224,6 @@ class _Rewriter(ast.NodeTransformer):
                     node.args.insert(0, ast.Name(self._parameters[0], ast.Load()))
             case ast.Call(ast.Name("getattr")):
                 self.definition.implicit += self._table.helpers()
-            case ast.Call(called, [condition, *_]) if self._value(called) is within:
-                text = f"within({ast.unparse(condition)})"
-                self.generic_visit(node)
-                self.definition.bounds.append(self._condition(node.args[0], text))
-                return node
         return self.generic_visit(node)
 
     def _inherited(self, name: str) -> object:

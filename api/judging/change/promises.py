@@ -6,11 +6,13 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
+from ....language.base.kinds import ASSERTIONS
 from ....reports.contents import OldClaimResult, OldClaimVerdict, PromiseChange
 from ....traces.trace import Setting
 from ...catalog.settings import assignments
 from .differences import OutlineComparison
 from .outline import InstanceOutline
+from .step_checks import CheckChange, CheckKind
 from .trials import ClaimTrials, TrialBounds, undecided
 
 _GRAVEST_FIRST = list(OldClaimVerdict)
@@ -44,11 +46,14 @@ class PromiseReview:
             for side in (self._old, self._new)
         )
         self._is_constrained = not new <= old
+        bounds = comparison.changed_checks(CheckKind.BOUND)
+        self._new_bounds = tuple(change for change in bounds if change.added)
 
     def changes(self) -> Iterator[PromiseChange]:
         """Yield each promise that is not simply kept."""
         rechecks = [self._planned(name) for name in self._old.claims]
         self._search(rechecks)
+        bounds = list(self._bounds(rechecks))
         for recheck in rechecks:
             result = self._result(recheck)
             if result and result.verdict is OldClaimVerdict.FAILS and not recheck.happened:
@@ -63,7 +68,82 @@ class PromiseReview:
                     sentence=claim.sentence,
                     old=result,
                 )
+        yield from self._assertions()
+        yield from bounds
         yield from self._beside_claims()
+
+    def _bounds(self, rechecks: list[_Recheck]) -> Iterator[PromiseChange]:
+        """Yield the new and edited bounds. A claim that fails within the old ones is marked."""
+        if not self._new_bounds:
+            return
+        claims = [recheck for recheck in rechecks if not self._old.claims[recheck.name].is_witness]
+        wider = [self._undoing(self._new_bounds, claim.name, claim.successor) for claim in claims]
+        self._search(wider)
+        doubt = None
+        for claim, other in zip(claims, wider, strict=True):
+            for result in other.results:
+                if result.verdict is OldClaimVerdict.FAILS:
+                    claim.happened.append("is now checked within other bounds")
+                    claim.results.append(result)
+                elif result.verdict is OldClaimVerdict.UNDECIDED:
+                    doubt = result
+        model = self._new.manifest.name
+        for bound in self._comparison.changed_bounds():
+            if bound.now is not None:
+                happened = f"was `{bound.before}`" if bound.before else "is new"
+                yield PromiseChange(model, "bound", f"`{bound.now}`", happened, old=doubt)
+
+    def _assertions(self) -> Iterator[PromiseChange]:
+        """Yield the assertions that a step has lost, and a failure that narrower bounds hide."""
+        model = self._new.manifest.name
+        lost: dict[str, list[CheckChange]] = defaultdict(list)
+        for change in self._comparison.lost_assertions():
+            lost[change.gone[0].text].append(change)
+        is_narrowed = self._is_narrowed()
+        present = None
+        if (lost or is_narrowed) and self._comparison.assertions():
+            present = self._assertions_with([])
+        has_failure = present is not None and present.verdict is OldClaimVerdict.FAILS
+        if is_narrowed and present and present.verdict is not OldClaimVerdict.HOLDS:
+            happened = "is now checked within other bounds"
+            sentence = "No assertion in a step fails."
+            yield PromiseChange(model, "promise", ASSERTIONS, happened, sentence, present)
+        for text, changes in lost.items():
+            result = None if has_failure else self._assertions_with(changes)
+            reason = "another assertion fails" if has_failure else "no instance expects it to hold"
+            old = result or undecided(reason)
+            yield PromiseChange(model, "assertion", f"`{text}`", "was changed or removed", old=old)
+
+    def _is_narrowed(self) -> bool:
+        """True unless each old promise's instance is still searched as it was."""
+        present = [new for new in self._new.instances.values() if new.is_promise]
+        earlier = (old for old in self._old.instances.values() if old.is_promise)
+        is_lost = any(all(_differing(old, new) for new in present) for old in earlier)
+        return is_lost or self._is_constrained or bool(self._new_bounds)
+
+    def _assertions_with(self, undone: list[CheckChange]) -> OldClaimResult | None:
+        recheck = self._undoing((*self._new_bounds, *undone), ASSERTIONS, ASSERTIONS)
+        self._search([recheck])
+        return _gravest(recheck.results) if recheck.results else None
+
+    def _undoing(
+        self, undone: tuple[CheckChange, ...], name: str, successor: str | None
+    ) -> _Recheck:
+        """The searches for a claim in its old instances, with some old checks in the steps."""
+        recheck = _Recheck(name, successor)
+        for key, old in self._old.instances.items():
+            if old.is_promise and name in (*old.claims, ASSERTIONS):
+                title = f"the earlier instance {key}"
+                self._add(recheck, self._for_today(old), title, is_old=True)
+        recheck.bounds = [replace(bounds, undone=undone) for bounds in recheck.bounds]
+        return recheck
+
+    def _for_today(self, old: InstanceOutline) -> InstanceOutline:
+        """An old instance with the parameters that today's design has."""
+        instances = self._new.instances
+        known = {key: value for key, value in old.parameters.items() if key in self._new.parameters}
+        others = instances.get(old.entry.name) or next(iter(instances.values()), None)
+        return replace(old, parameters={**(others.parameters if others else {}), **known})
 
     def _planned(self, name: str) -> _Recheck:
         symbol = self._old.claims[name].symbol
@@ -114,11 +194,8 @@ class PromiseReview:
             recheck.happened += self._narrowing(recheck, old, new)
         is_same = new is not None and not _differing(old, new) and not self._is_constrained
         title = f"the instance {name}" if is_same else f"the earlier instance {name}"
-        known = {key: value for key, value in old.parameters.items() if key in self._new.parameters}
-        others = new or next(iter(self._new.instances.values()), None)
-        parameters = {**(others.parameters if others else {}), **known}
-        self._add(recheck, replace(old, parameters=parameters), title, is_old=True)
-        if gone := sorted(old.parameters.keys() - known.keys()):
+        self._add(recheck, self._for_today(old), title, is_old=True)
+        if gone := sorted(old.parameters.keys() - self._new.parameters):
             recheck.results.append(undecided(f"the design has no parameter {', '.join(gone)} now"))
 
     def _narrowing(
@@ -178,9 +255,7 @@ class PromiseReview:
         """The gravest of the results; None if today's checks say it all."""
         if not recheck.results:
             return None if recheck.successor else undecided("no instance expects it to hold")
-        result = min(recheck.results, key=lambda result: _GRAVEST_FIRST.index(result.verdict))
-        if result.verdict is OldClaimVerdict.HOLDS:
-            result = replace(result, where=" and ".join(other.where for other in recheck.results))
+        result = _gravest(recheck.results)
         read = self._old.definitions.reads(self._old.claims[recheck.name].symbol)
         retyped = [
             key
@@ -195,17 +270,8 @@ class PromiseReview:
         return replace(result, reason=reason) if is_failure else undecided(reason)
 
     def _beside_claims(self) -> Iterator[PromiseChange]:
-        """Yield the promises that are no claims, and the bounds that no search can restore."""
+        """Yield the promises that only the manifest makes."""
         model = self._new.manifest.name
-        in_step = undecided("it is a part of a step")
-        for text in self._comparison.lost_assertions():
-            yield PromiseChange(
-                model, "assertion", f"`{text}`", "was changed or removed", old=in_step
-            )
-        for bound in self._comparison.changed_bounds():
-            if bound.now is not None:
-                happened = f"was `{bound.before}`" if bound.before else "is new"
-                yield PromiseChange(model, "bound", f"`{bound.now}`", happened)
         for name in self._old.manifest.inductive:
             if name in self._new.claims and name not in self._new.manifest.inductive:
                 yield PromiseChange(model, "promise", name, "is no longer proved by induction")
@@ -222,6 +288,13 @@ class PromiseReview:
                 yield PromiseChange(model, "code", old.name, happened)
             elif (new.because and not old.because) or new.mistakes.keys() - old.mistakes.keys():
                 yield PromiseChange(model, "code", old.name, "is now expected to have a bug")
+
+
+def _gravest(results: list[OldClaimResult]) -> OldClaimResult:
+    result = min(results, key=lambda result: _GRAVEST_FIRST.index(result.verdict))
+    if result.verdict is OldClaimVerdict.HOLDS:
+        return replace(result, where=" and ".join(other.where for other in results))
+    return result
 
 
 def _differing(old: InstanceOutline, new: InstanceOutline) -> Mapping[str, Setting]:

@@ -1,4 +1,4 @@
-"""Gives today's spec a claim or the constraints of an earlier revision.
+"""Gives today's spec a claim, the constraints or the checks in steps of an earlier revision.
 
 The helpers and constants that have changed come along under their symbols, so that today's steps
 keep today's. Classes get further members on the way: call this only in a process of its own.
@@ -12,17 +12,21 @@ import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from textwrap import indent
 from types import FunctionType, ModuleType
 from typing import Any
 
 from ....language.base.kinds import Kind
 from ....language.declare.declarations import MethodRole, constraint, mark_of, marker
 from ....language.declare.flaws import GENERATED
+from ....language.process.declaration import ProcessMethod
 from ....support.errors import UsageError
 from ...catalog.registry import Model
 from .definitions import SYMBOL, DefinitionKind, symbols_in
 from .outline import DesignOutline
 from .reading import DefinitionReader
+from .restoring import TODAY, edited_functions
+from .step_checks import CheckChange
 
 _numbers = itertools.count()
 
@@ -64,6 +68,45 @@ class Transplanter:
             members |= {**helpers, symbol: constraint(scope[symbol])}
         return _extended(model, members)
 
+    def with_checks(self, model: Model, changes: Sequence[CheckChange]) -> Model:
+        """The model in whose steps some changes of assertions and bounds are undone."""
+        members: dict[str, Any] = {}
+        for symbol, code in edited_functions(changes).items():
+            name, member = self._member(symbol)
+            old = [used for used in symbols_in(code) if used in self._old.definitions]
+            for used in old:
+                self._require_usable(used)
+            function, helpers = self._edited(symbol, code, old)
+            if isinstance(member, ProcessMethod):
+                function = ProcessMethod(function, member.kind, member.on_crash)
+            elif mark := mark_of(member):
+                function = marker(mark)(function)
+            members |= {**helpers, name: function}
+        return _extended(model, members)
+
+    def _member(self, symbol: str) -> tuple[str, object]:
+        """The name and the value of the spec's member that is one of today's functions."""
+        for name, member in self._today.members.items():
+            function = member.function if isinstance(member, ProcessMethod) else member
+            if function is self._today.values[symbol]:
+                return name, member
+        raise UsageError(f"{self._today.definitions[symbol].name} is no plain method of the spec")
+
+    def _edited(self, symbol: str, code: str, old: Sequence[str]) -> tuple[Any, dict[str, Any]]:
+        """The function for code with symbols of both revisions, and the members that it needs."""
+        table = self._today.definitions
+        name = self._member(symbol)[0]
+        code = code.replace(TODAY + symbol, name, 1)
+        values = {}
+        for used in symbols_in(table[symbol].code):
+            if table[used].kind is DefinitionKind.ATTRIBUTE:
+                code = code.replace(TODAY + used, table[used].name)
+            else:
+                values[TODAY + used] = self._today.values[used]
+        # In a class, the name of the function cannot hide a builtin.
+        scope, members = self._compiled("", old, f"class Edited:\n{indent(code, '    ')}\n", values)
+        return vars(scope["Edited"])[name], members
+
     def _fairness(self, name: str) -> object:
         declared = self._old.fairness[name]
         named: tuple[Any, ...] = declared.steps
@@ -79,14 +122,24 @@ class Transplanter:
         if changed := table.implicit_changes(root, self._today.definitions):
             raise UsageError(f"it depends on the old {', '.join(changed)}")
 
-    def _compiled(self, root: str, others: Sequence[str]) -> tuple[dict[str, Any], dict[str, Any]]:
-        """The values of a new function and of other symbols, and the members for the spec."""
+    def _compiled(
+        self,
+        root: str,
+        others: Sequence[str],
+        code: str = "",
+        values: Mapping[str, object] | None = None,
+    ) -> tuple[dict[str, Any], dict[str, Any]]:
+        """The values of a new function and of other symbols, and the members for the spec.
+
+        Further `code` runs after the definitions, and may also use the `values`.
+        """
         table = self._old.definitions
         module = ModuleType(f"_quorate_earlier_{next(_numbers)}")
         scope = vars(module)
+        scope.update(values or {})
         kept: dict[str, str] = {}
         rebuilt = set()
-        needed = [root, *others]
+        needed = [root, *others] if root else list(others)
         for symbol in needed:
             definition = table[symbol]
             same = self._today.definitions.by_digest.get(table.digest(symbol), "")
@@ -107,7 +160,7 @@ class Transplanter:
             else:
                 rebuilt.add(symbol)
                 needed += [used for used in symbols_in(definition.code) if used not in needed]
-        self._execute(module, [symbol for symbol in table if symbol in rebuilt], kept)
+        self._execute(module, [symbol for symbol in table if symbol in rebuilt], kept, code)
         members = {}
         for symbol in sorted(rebuilt):
             for owner, value in (
@@ -133,7 +186,9 @@ class Transplanter:
         except (ImportError, AttributeError, ValueError):
             raise UsageError(f"it uses the class {name}, which the design no longer has") from None
 
-    def _execute(self, module: ModuleType, symbols: list[str], kept: Mapping[str, str]) -> None:
+    def _execute(
+        self, module: ModuleType, symbols: list[str], kept: Mapping[str, str], further: str
+    ) -> None:
         """Run definitions from a file, in which the compiler can read them."""
         table = self._old.definitions
         lines = []
@@ -141,6 +196,7 @@ class Transplanter:
             code = SYMBOL.sub(lambda found: kept.get(found[0], found[0]), table[symbol].code)
             is_statement = table[symbol].kind is DefinitionKind.FUNCTION
             lines.append(f"{code}\n" if is_statement else f"{symbol} = {code}\n")
+        lines.append(SYMBOL.sub(lambda found: kept.get(found[0], found[0]), further))
         file = self._folder / f"{module.__name__}.py"
         file.write_text("".join(lines), encoding="utf-8")
         module.__file__ = str(file)

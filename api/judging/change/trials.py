@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 from ....checkers.errors import SpecProblem
 from ....checkers.result import Violation
 from ....language.base.diagnostics import SpecErrors
+from ....language.base.kinds import ASSERTIONS
 from ....reports.contents import OldClaimResult, OldClaimVerdict
 from ....reports.counterexample import counterexample
 from ....support.errors import UsageError
@@ -26,25 +28,38 @@ from ...running.engines import CheckLimits
 from ...running.results import CheckReport
 from ...running.saving import in_memory
 from .definitions import readable
+from .restoring import TODAY
+from .step_checks import CheckChange
 from .transplanting import Transplanter
 
 _VACUOUS = (OmissionKind.EMPTY_CLAIM, OmissionKind.UNKNOWN_FAIR_RUN)
+_WITHOUT_BOUNDS = 30.0
+"""The default seconds for a search without some of today's bounds, which may never end."""
 
 
 @dataclass(frozen=True)
 class TrialBounds:
-    """The bounds of a search, and their `title` in a sentence."""
+    """The bounds of a search, and their `title` in a sentence.
+
+    The changes of checks in `undone` are taken back first.
+    """
 
     title: str
     parameters: tuple[tuple[str, Setting], ...]
     symmetry: bool | None
     has_old_constraints: bool = False
+    undone: tuple[CheckChange, ...] = ()
+
+
+def _as_written(message: str) -> str:
+    """A message with the author's names, and without a line that may be of a generated file."""
+    return readable(re.sub(rf"\b{TODAY}(?=earlier)| in line \d+", "", message))
 
 
 def undecided(reason: object) -> OldClaimResult:
     """The result of a claim that could not be checked."""
     return OldClaimResult(
-        OldClaimVerdict.UNDECIDED, reason=readable(str(reason)).partition("\n")[0]
+        OldClaimVerdict.UNDECIDED, reason=_as_written(str(reason)).partition("\n")[0]
     )
 
 
@@ -68,7 +83,9 @@ class ClaimTrials:
         """The result of each claim: of some of today's, or of a single old one."""
         found: dict[str, OldClaimResult] = {}
         try:
-            model = self.transplanter.with_claim(self.model, *names) if are_old else self.model
+            model = self.transplanter.with_checks(self.model, bounds.undone)
+            if are_old:
+                model = self.transplanter.with_claim(model, *names)
             if bounds.has_old_constraints:
                 model = self.transplanter.with_constraints(model, self.constraints)
             # A search ends at its first violation.
@@ -85,13 +102,15 @@ class ClaimTrials:
         settings = CheckSettings(
             parameters=dict(bounds.parameters),
             flaws=(),
-            properties=tuple(name for name in names if name != DEADLOCK),
+            properties=tuple(name for name in names if name not in (DEADLOCK, ASSERTIONS)),
             deadlock=DEADLOCK in names,
             symmetry=bounds.symmetry,
             entry=None,
             given=CliOverrides({}, (), ()),
         )
-        seconds = min(self.configuration.time_limit or math.inf, self.deadline.remaining)
+        lifts_bounds = any(change.added for change in bounds.undone)
+        default = _WITHOUT_BOUNDS if lifts_bounds else math.inf
+        seconds = min(self.configuration.time_limit or default, self.deadline.remaining)
         limits = CheckLimits(
             max_states=self.configuration.max_states,
             time_limit=None if seconds == math.inf else seconds,
@@ -127,6 +146,9 @@ def _failure(report: CheckReport, violation: Violation) -> OldClaimResult:
         return OldClaimResult(OldClaimVerdict.FAILS)
     instance = report.instance
     trace = replace(violation.trace, meta=replace(violation.trace.meta, command=""))
+    if ending := trace.meta.trap:
+        trap = replace(ending.trap, message=_as_written(ending.trap.message), line=None, place=None)
+        trace = replace(trace, meta=replace(trace.meta, trap=replace(ending, trap=trap)))
     shown = counterexample(
         trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
     )
