@@ -136,6 +136,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
         sizes=values,
         node_sets=tuple(name for name in sizes.node_sets if name in values),
         command=partial(_command, model, settings),
+        witnesses=tuple(filter(model.is_witness, listed)),
     )
 
 

@@ -1,16 +1,20 @@
 """Tells the parts of a state that grow for ever from those that the spec has bounded already.
 
 A breadth-first search sees both grow. A part counts as bounded if a guard or the constraint
-compares it with a fixed number, or if long runs that try to make it grow get no further.
+compares it with a fixed number that it has not passed, or if long runs that try to make it grow
+get no further.
 """
 
 from __future__ import annotations
 
 import ast
 import contextlib
+import inspect
+import math
 import random
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from types import SimpleNamespace
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.cpython.machine import SpecMachine
@@ -47,8 +51,8 @@ def unbounded(
     """The parts that are not seen to be bounded before the deadline."""
     if machine is None or not parts:
         return tuple(parts)
-    guarded = set(_guarded_names(machine))
-    records = [_Record(part, is_guarded=part.name in guarded) for part in parts]
+    ceilings = list(_ceilings(machine))
+    records = [_Record(part, _is_guarded(part, ceilings)) for part in parts]
     # The search reports what goes wrong in a step, if it ever gets there.
     errors = UsageError, SpecErrors, DeclarationError, DeclarationErrors, Trapped, LimitReached
     with contextlib.suppress(*errors), machine.entered():
@@ -140,13 +144,34 @@ class _GrowingRuns:
         return True
 
 
-def _guarded_names(machine: SpecMachine) -> Iterator[str]:
-    """The variables and fields that a guard or the constraint keeps below a fixed number."""
-    for guard in _guards(machine.program.spec, machine.rules.constraints):
+def _is_guarded(part: GrowingPart, ceilings: Iterable[tuple[str, float]]) -> bool:
+    """True if a part has a ceiling that the search has not passed by more than one step."""
+    return any(name == part.name and part.largest <= number + 1 for name, number in ceilings)
+
+
+def _ceilings(machine: SpecMachine) -> Iterator[tuple[str, float]]:
+    """Each variable or field that a guard or the constraint keeps below a number, and that."""
+    program = machine.program
+    for guard in _guards(program.spec, machine.rules.constraints):
         for comparison in ast.walk(guard):
             for smaller, larger in _inequalities(comparison):
-                if _is_fixed(larger, machine.program.parameters):
-                    yield from _measured(smaller, guard)
+                if _is_fixed(larger, program.parameters):
+                    number = _number(larger, program.spec, program.parameters)
+                    yield from ((name, number) for name in _measured(smaller, guard))
+
+
+def _number(fixed: ast.expr, spec: type, parameters: Mapping[str, object]) -> float:
+    """The value of a fixed expression; infinity if it is not known."""
+    scope: dict[str, object] = {}
+    members: dict[str, object] = {}
+    for owner in reversed(spec.__mro__):
+        scope |= getattr(inspect.getmodule(owner), "__dict__", {})
+        members |= vars(owner)
+    scope["self"] = SimpleNamespace(**{**members, **parameters})
+    try:
+        return float(eval(ast.unparse(fixed), scope))
+    except Exception:  # noqa: BLE001 - it may name a local, or be no number
+        return math.inf
 
 
 def _guards(spec: type, constraints: Collection[str]) -> Iterator[ast.AST]:

@@ -40,7 +40,7 @@ class HarmlessFlawFinder:
                 found = ask(
                     InstanceReviewer.with_flaw, review.case, flaw, self._session.effort(effort)
                 )
-                if found is not None and found.breaks:
+                if found is not None and not found.is_harmless:
                     del self._felt[flaw]
                 elif found is not None:
                     self._felt[flaw][review.case.name] = found.bounds_felt

@@ -40,6 +40,7 @@ class ReviewedInstance:
     command: Callable[[Parameters, str], str] = lambda *_: ""
     node_sets: tuple[str, ...] = ()
     """The `sizes` that are numbers of nodes."""
+    witnesses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

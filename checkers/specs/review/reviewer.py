@@ -104,9 +104,9 @@ class NearbyVerdicts:
 
 @dataclass(frozen=True)
 class FlawEffect:
-    """The check of an instance with a flaw: it `breaks` something, or else holds within bounds."""
+    """The check of an instance with a flaw, which `is_harmless` if everything is seen to hold."""
 
-    breaks: bool
+    is_harmless: bool
     bounds_felt: tuple[str, ...] = ()
 
 
@@ -259,14 +259,20 @@ class InstanceReviewer:
         return self._version(flaw) is not None
 
     def with_flaw(self, flaw: str, effort: CheckBudget) -> FlawEffect | None:
-        """Check the claims of the instance with a flaw. None if there is no answer."""
-        flawed = self._version(flaw)
-        if flawed is None:
-            return FlawEffect(breaks=False)
-        result = self._checked(flawed, self._case.claims, effort)
+        """Check the claims and witnesses with a flaw. None if there is no answer."""
+        case = self._case
+        names = *case.claims, *case.witnesses
+        try:
+            _, result = self.decided(
+                case.parameters,
+                lambda flawed: self._checked(flawed, names, effort),
+                further_flaws=flaw.split(TOGETHER),
+            )
+        except (UsageError, SpecErrors):  # Nothing is known of a flaw that cannot be switched on.
+            return FlawEffect(is_harmless=False)
         if result.verdict is Verdict.HOLDS:
-            return FlawEffect(breaks=False, bounds_felt=tuple(result.bounds_felt()))
-        return None if all(map(_is_at_limit, result.violations)) else FlawEffect(breaks=True)
+            return FlawEffect(is_harmless=True, bounds_felt=tuple(result.bounds_felt()))
+        return None if all(map(_is_at_limit, result.violations)) else FlawEffect(is_harmless=False)
 
     def find_violations(
         self, version: Version, claims: Sequence[str], effort: CheckBudget
@@ -425,17 +431,19 @@ class InstanceReviewer:
         search: Callable[[Instance], CheckResult],
         *,
         compiles: bool = True,
+        further_flaws: Sequence[str] = (),
     ) -> tuple[Instance, CheckResult]:
         """Check other parameters. CPython decides if a store may share an object only with them."""
         build = self._subject.build
         if not compiles and self._subject.under_python:
             build = self._subject.under_python
-        other = build(parameters, self._case.flaws)
+        flaws = tuple(dict.fromkeys((*self._case.flaws, *further_flaws)))
+        other = build(parameters, flaws)
         other = other.watched() if other.compiled and may_differ(other) else other
         result = search(other).ended()
         is_doubtful = other.compiled and (other.difference or store_that_ran(other, result))
         if is_doubtful and self._subject.under_python:
-            other = self._subject.under_python(parameters, self._case.flaws)
+            other = self._subject.under_python(parameters, flaws)
             result = search(other).ended()
         if variant := self._subject.unwound(other, result):
             other, result = variant, search(variant).ended()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -154,3 +155,37 @@ def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, engine):
     assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 7"}
     assert quorate("check", spec, "--engine", engine, "--flaw", "late").status == 1
     assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 21"}
+
+
+@pytest.mark.parametrize("ceiling", ["self.most - 498", *when_deep("2")])
+def test_a_guard_of_another_step_is_no_bound(quorate, ceiling):
+    spec = write(LOG.replace("GUARD", f"require(not self.log and self.clock < {ceiling})"))
+    assert quorate("check", spec, "--max-depth", 9, "--json", "-").json["growing"] == ["clock"]
+
+
+def test_review_calls_no_flaw_harmless_that_a_check_would_not(quorate):
+    spec = write("""
+    idle: bool = flaw("changes nothing")
+    stuck: bool = flaw("keeps the witness out of reach")
+    ruled_out: bool = flaw("needs other parameters")
+    shares: bool = flaw("stores the list without a copy")
+    log: list[int] = []
+    backup: list[int] = []
+    @assume
+    def usual(self) -> bool:
+        "The flaw is off."
+        return not self.ruled_out
+    @action
+    def write(self) -> None:
+        require(not self.log and not self.stuck)
+        if self.shares:
+            self.backup = self.log
+        self.log.append(1)
+    @invariant
+    def untouched(self) -> bool:
+        return not self.backup
+    @witness
+    def written(self) -> bool:
+        return bool(self.log)
+    """)
+    assert re.findall(r"(\w+) breaks nothing", quorate("review", spec).out) == ["idle"]
