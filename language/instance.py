@@ -196,6 +196,9 @@ class Instance:
         if StringFact.SURVEYED not in sizes:
             found, ended = new_strings(self._reference, self.ir, left)
             sizes |= {StringFact.SURVEYED: 1} if ended else {}
+            # A step may build one of these before a guard stops it, which the survey cannot see.
+            related = capacities.with_related(found)
+            found = related if len(related) <= left // 2 else found
         else:
             text = key.subject if isinstance(key, Stored) else ""
             found = rearranged(text, capacities.stored) - capacities.stored

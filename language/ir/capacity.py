@@ -152,6 +152,10 @@ class CapacityTable:
         """The strings that were learnt."""
         return {key.subject for key in self.sizes if isinstance(key, Stored)}
 
+    def with_related(self, texts: set[str]) -> set[str]:
+        """Some strings, and the others that the same expressions build."""
+        return texts.union(*(group for group in self.related if group & texts))
+
     def learn(self, fact: Key) -> None:
         """Raise OutOfCapacity unless a fact is known."""
         if fact not in self.sizes:
@@ -169,7 +173,7 @@ class CapacityTable:
             text = key.subject
             if len(self.stored) >= MOST_STRINGS or len(text) > MOST or key in self.sizes:
                 raise CapacityLimitReached(short)
-            texts = {text}.union(*(group for group in self.related if text in group))
+            texts = self.with_related({text})
             learnt: dict[Key, int] = {Stored(one): 1 for one in sorted(texts)}
             return CapacityTable({**self.sizes, **learnt}, self.least)
         now = self.of(key)

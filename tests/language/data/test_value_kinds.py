@@ -213,6 +213,14 @@ def test_edited_text_is_learnt_in_one_go() -> None:
     assert_twin_agrees(made)
 
 
+def test_a_survey_learns_the_letter_that_a_guard_keeps_out() -> None:
+    made = spec("str = ''", "c = 'pqr'[len(V)]; require(len(V) < 2); V = V + c")
+    with pytest.raises(OutOfCapacity) as short:
+        first_steps(made.evaluator())
+    made.grow(short.value)
+    assert "r" in getattr(made.ir.variable("v").type, "members", ())
+
+
 def test_text_beyond_the_survey_needs_no_full_table(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(string_survey, "MOST_STEPS", 7)
     monkeypatch.setattr(tabulation, "MANY", 1)
