@@ -372,6 +372,13 @@ def note_change(
             table.facts[local] = facts | {UNLINKED}
 
 
+def unlink(unit: CompileUnit, names: Iterable[str]) -> None:
+    """Record that some locals may no longer stand for their paths."""
+    facts = unit[AliasTable].facts
+    for local in facts.keys() & names:
+        facts[local] |= {UNLINKED}
+
+
 def note_rebound(unit: CompileUnit, local: str) -> None:
     """Record that a local gets another value, or goes out of scope."""
     if LocalRoot(local) in unit[AliasTable].linked:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...ir.nodes import Local
 from ...ir.types import Type
-from ..core.alias_facts import AliasTable
+from ..core.alias_facts import UNLINKED, AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import join
 
@@ -39,9 +40,24 @@ class BranchFlow:
         now.stale, (now.facts, now.orders, now.places) = dict(self._stale), map(dict, self._known)
         unit.flow = None if self._types is None else dict(self._types)
 
+    def restore_links(self) -> set[str]:
+        """Undo the loss of links in an arm that jumps. Returns the locals to unlink where it lands.
+
+        Otherwise the next round of a loop would lack them, although it never follows that arm.
+        """
+        facts = self._body.unit[AliasTable].facts
+        before = self._known[0]
+        named = {found.name for found in self._body.names.values() if isinstance(found, Local)}
+        linked = (local for local in named & before.keys() if UNLINKED not in before[local])
+        lost = {local for local in linked if facts.get(local) == before[local] | {UNLINKED}}
+        facts.update({local: before[local] for local in lost})
+        return lost
+
     def leave(self, ended: bool) -> None:
         """End an arm; one that returned does not reach the meeting point."""
         unit = self._body.unit
+        if ended and self._body.loop is not None:
+            self._body.unlinked_at_return |= self.restore_links()
         # The result of a helper is bound in arms that end: what it shares is needed after them.
         now = unit[AliasTable]
         current: tuple[dict[Any, Any], ...] = now.facts, now.orders, now.places

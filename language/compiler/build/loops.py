@@ -59,8 +59,16 @@ def _is_current(body: Builder, node: ast.For) -> bool:
 
 def begin_pass(body: Builder, node: ast.For, flow: BranchFlow) -> None:
     """Make jumps hand their facts to the end of this pass."""
-    if body.loop is not None and _is_current(body, node):
-        body.loop.leave = lambda: flow.leave(False)
+    current = body.loop
+    if current is None or not _is_current(body, node):
+        return
+
+    def leave(jump: ast.stmt) -> None:
+        if isinstance(jump, ast.Break) and not isinstance(jump, _NormalLoopExit):
+            current.unlinked_at_break |= flow.restore_links()
+        flow.leave(False)
+
+    current.leave = leave
 
 
 @BRANCHES.entry(ast.Break, ast.Continue)
@@ -77,7 +85,7 @@ def _jump(body: Builder, node: ast.Break | ast.Continue, *_: object) -> tuple[li
             read = located(ast.Name(name, ast.Load()), node)
             out.append(body.store_local(local, body.expression(read), read))
         out.append(Bind(current.broken, BOOL, _TRUE, body.span(node)))
-    current.leave()
+    current.leave(node)
     return out, True
 
 
@@ -155,6 +163,8 @@ def _arms(
     flow, all_ended = BranchFlow(body), True
     for flag, nodes in exits.items():
         flow.enter({})
+        if flag == current.broken or current.broken not in exits:
+            aliases.unlink(unit, current.unlinked_at_break)
         arms[flag] = []
         for name, local in current.carried.items() if flag else ():
             target = located(ast.Name(name, ast.Store()), node)

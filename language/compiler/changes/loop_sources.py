@@ -145,7 +145,6 @@ class LoopMutationCheck:
         self.indexed: ast.expr | None = known.whole if known else None
         self.since: int | None = known.since if known else None
         self.excused = known.excused if known else frozenset()
-        self.first = len(body.unit[AliasTable].changes) if self.since is None else self.since
         self.kind = source.type
         self.outer = set(body.unit.names)
         self.loose = ordering.is_loose(body.unit, source)
@@ -172,6 +171,8 @@ class LoopMutationCheck:
         if self.indexed:
             self.paths = [aliases.path_of(body.unit, values[0]) or values[0]]
             self.lazy = {root for path in self.paths for root in aliases.key_roots(path)}
+        # Last, since a look at a helper notes the changes with which it builds its result.
+        self.first = len(body.unit[AliasTable].changes) if self.since is None else self.since
 
     def _operands(self, node: ast.expr, source: Expr) -> Iterator[Expr]:
         body = self.body

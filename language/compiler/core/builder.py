@@ -62,6 +62,7 @@ class Builder(abc.ABC):
     tested: bool = False  # the caller uses only the truth of the result
     # Locals that `sequencing` has introduced, with the expressions that they stand for.
     interim: dict[str, ast.expr] = dataclasses.field(default_factory=dict)
+    unlinked_at_return: set[str] = dataclasses.field(default_factory=set)
     stale_at_return: dict[str, SourceSpan | None] = dataclasses.field(default_factory=dict)
     # For each iterator that is returned as a list: it may fail. None if the caller takes none.
     iterators: list[bool] | None = None

@@ -280,4 +280,5 @@ class LoopContext:
     broken: str
     finished: str
     carried: dict[str, str] = field(default_factory=dict)
-    leave: Callable[[], None] | None = None  # hands the facts at a jump to the end of the pass
+    leave: Callable[[ast.stmt], None] | None = None  # hands a jump's facts to the end of the pass
+    unlinked_at_break: set[str] = field(default_factory=set)

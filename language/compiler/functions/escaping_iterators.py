@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import ast
+import inspect
+from itertools import takewhile
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Local
 from ...ir.types import Type
 from ...ir.walk import find, state_read
-from ...syntax import idioms
+from ...syntax import idioms, scopes
 from ...syntax.scopes import assigned_in, parents_in
 from ..analysis import aliases, effects
 from ..analysis.effects import SpecAttribute, effects_of
@@ -19,6 +21,7 @@ from ..values import streams
 from ..variables import revisions
 
 _FOLDS = "all", "any", "frozenset", "list", "max", "min", "set", "sorted", "sum", "tuple"
+_EXHAUSTING = frozenset, list, max, min, set, sorted, sum, tuple
 _METHODS = "difference", "difference_update", "extend", "intersection", "union", "update"
 
 
@@ -29,7 +32,10 @@ def iterator(
     if not body.is_lazy(node) or not _is_run_once(child.node, name):
         return None
     if streams.may_fail(body.stream(node)):
-        return None
+        # The list fails at once, so nothing may keep the helper from the element that fails.
+        may_block = any(effect.root is None for effect in effects_of(body, call))
+        if may_block or not _is_exhausted(child, name):
+            return None
     items = body.listed(node)
     changed = {one.root for one in effects_of(body, call)} - {None}
     if not all(isinstance(root, SpecAttribute) for root in changed) or _updates_locals(child.node):
@@ -38,6 +44,58 @@ def iterator(
     for local in find(items, Local):
         read |= aliases.variables_shared(body.unit, local)
     return items if read.isdisjoint(effects.attributes_among(changed)) else None
+
+
+def _is_exhausted(body: Builder, name: str) -> bool:
+    """True if every call of a function reads the iterator of this name to its end."""
+    parents = parents_in(body.node)
+    if any(isinstance(node, ast.Assert | ast.Raise) for node in parents):
+        return False  # That failure might come first.
+    if inspect.isgeneratorfunction(body.function):
+        return False
+    (use,) = (node for node in parents if getattr(node, "id", "") == name)
+    reader = _exhausting_reader(body, use)
+    return reader is not None and _is_always_reached(body.node, reader)
+
+
+def _exhausting_reader(body: Builder, node: ast.AST) -> ast.AST | None:
+    """The loop or expression that takes all elements of an iterator, through any around it."""
+    parents = parents_in(body.node)
+    match user := parents[node]:
+        case ast.comprehension() if user.iter is node:
+            whole = parents[user]
+            return _exhausting_reader(body, whole) if isinstance(whole, ast.GeneratorExp) else whole
+        case ast.Call(args=[last] | [_, last]) if last is node:
+            if any(body.is_call_of(user, lazy) for lazy in (enumerate, filter, map)):
+                return _exhausting_reader(body, user)
+            if len(user.args) == 1 and any(body.is_call_of(user, fold) for fold in _EXHAUSTING):
+                return user
+        case ast.For() if not any(isinstance(n, ast.Break | ast.Return) for n in ast.walk(user)):
+            return user
+        case ast.Starred():
+            return user
+    return None
+
+
+def _is_always_reached(function: ast.FunctionDef, node: ast.AST) -> bool:
+    """True if no branch or jump leads past a piece of a function, and no handler is around it."""
+    parents = parents_in(function)
+    while (parent := parents[node]) is not function:
+        match parent:
+            case ast.If(first) | ast.IfExp(first) | ast.BoolOp(_, [first, *_]) | ast.For(_, first):
+                if first is not node:
+                    return False
+            case ast.Return() | ast.Assign() | ast.AnnAssign() | ast.AugAssign() | ast.Expr():
+                pass
+            case ast.Call() | ast.BinOp() | ast.UnaryOp() | ast.Compare(ops=[_]):
+                pass
+            case ast.Attribute() | ast.Subscript() | ast.List() | ast.Tuple() | ast.Set():
+                pass
+            case _:
+                return False
+        node = parent
+    earlier = takewhile(lambda statement: statement is not node, function.body)
+    return not any(map(scopes.jumps, earlier))
 
 
 def is_undisturbed(body: Builder, node: ast.expr) -> bool:

@@ -14,7 +14,7 @@ from ...base.diagnostics import Code, DiagnosticSink
 from ...ir.analysis.guarded_parameters import parameter_of
 from ...ir.dicts import is_needed
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
-from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
+from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type, UnionType, is_subtype
 from ...ir.walk import state_written
 from ...schema.shape import SpecSchema
 from ...schema.tables import SpecFeature
@@ -169,7 +169,7 @@ def _argument(
     kind = None if annotation is None else child.hint(annotation)
     expr = _fitted(body, argument, kind)
     # A parameter stays one, so that a guard in the helper can say what its values are drawn from.
-    simple = isinstance(expr, Const) or parameter_of(expr) is not None or _is_domain(expr)
+    simple = isinstance(expr, Const) or _is_local(expr) or _is_domain(expr)
     copied = aliases.may_be_live(expr.type) and aliases.is_new(body.unit, expr)
     if not rebound and not copied and (simple or (not by_value and _is_path(expr))):
         return expr
@@ -182,6 +182,14 @@ def _fitted(body: Builder, argument: ast.expr, kind: Type | None) -> Expr:
     if isinstance(kind, OptionType) and kind.inner == ANY_INT:
         return body.expression_hinted(argument, None)
     return body.expression_hinted(argument, kind)
+
+
+def _is_local(expr: Expr) -> bool:
+    """True for a local, by itself or as a value of a larger union."""
+    match expr:
+        case Apply(UnionType(), Op.COERCE, (Local(UnionType() as own),)):
+            return is_subtype(own, expr.type) and not aliases.may_be_live(own)
+    return parameter_of(expr) is not None
 
 
 def _is_domain(expr: Expr) -> bool:
@@ -222,6 +230,7 @@ def value_of_call(body: Builder, child: Builder, target: InlineTarget, node: ast
         result = value_of(child)
     finally:
         unit.outside = outside
+    aliases.unlink(unit, child.unlinked_at_return)
     if not binds and not isinstance(result, Do):
         return result
     inner = result.body if isinstance(result, Do) else ()
@@ -287,6 +296,7 @@ def inline_effects(
 def _returned(body: Builder, child: Builder, statements: list[Stmt]) -> None:
     """Drop the caller's facts about everything that a helper has changed."""
     body.unit[AliasTable].stale.update(child.stale_at_return)
+    aliases.unlink(body.unit, child.unlinked_at_return)
     if any(not in_variable(at) for at, _ in body.unit[AliasTable].changes):
         known = body.narrowed.items()
         body.narrowed = {key: kind for key, kind in known if not aliases.is_inside_local(body, key)}

@@ -86,6 +86,18 @@ def _for_any(values: Expr, others: Sequence[Parameter]) -> Expr:
     return Comprehension(SetType(element.type), Fold.SET, binders, element)
 
 
+def _of_variants(values: Expr, wanted: UnionType) -> Expr:
+    """The elements of a collection that belong to a smaller union."""
+    element = Local(element_type(values.type), "_variant")
+    tests = tuple(Apply(BOOL, Op.IS, (element,), variant.name) for variant in wanted.variants)
+    records = (Apply(variant, Op.NARROW, (element,)) for variant in wanted.variants)
+    *others, converted = (Apply(wanted, Op.COERCE, (record,)) for record in records)
+    for test, other in zip(tests[:-1], others, strict=True):
+        converted = Apply(wanted, Op.IF, (test, other, converted))
+    binder = Binder(element.name, element.type, values, Apply(BOOL, Op.OR, tests))
+    return Comprehension(SetType(wanted), Fold.SET, (binder,), converted)
+
+
 class _GuardScanner:
     """Reads the guards in order. `before` has those that can run before the parameter is bound."""
 
@@ -144,6 +156,8 @@ class _GuardScanner:
                 binders = (Binder(one.name, element, values),)
                 wide = Apply(wanted, Op.COERCE, (one,))
                 return Comprehension(SetType(wanted), Fold.SET, binders, wide)
+            case UnionType() as wanted, UnionType() as element if is_subtype(wanted, element):
+                return _of_variants(values, wanted)
         return None
 
     def _members(self, condition: Expr) -> Expr | None:
