@@ -349,6 +349,8 @@ class CheckResult:
     20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
         stands for one that there was no time for.
     21. `recounted` says with which other reductions a search has found the manifest's counts.
+    22. `switched_off` are the actions in `coverage` that the parameters disable. Compiled code
+        has no such actions.
     """
 
     engine: str
@@ -404,6 +406,7 @@ class CheckResult:
     compiler_obstacles: tuple[CompilerObstacle, ...] = field(default=(), kw_only=True)
     growth: tuple[GrowingPart, ...] = field(default=(), compare=False, repr=False)
     recounted: str = ""
+    switched_off: tuple[str, ...] = ()
 
     @property
     def interrupted(self) -> bool:
@@ -442,7 +445,8 @@ class CheckResult:
 
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""
-        idle = [name for name, n in self.coverage.items() if not n and name != ALL_ENDED]
+        excused = ALL_ENDED, *self.switched_off
+        idle = [name for name, n in self.coverage.items() if not n and name not in excused]
         return [] if self.cut_short else idle
 
     def has_no_start(self) -> bool:

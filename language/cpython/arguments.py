@@ -173,8 +173,6 @@ class ArgumentEnumerator:
         try:
             known = self._objects.trials.has_copy(self._rule.function)
             end = self._attempt(self._rule, snapshot, made) if known else ArgProbeOutcome.OPEN
-            if end is ArgProbeOutcome.FAILS and (late := self._late(partial, left, snapshot)):
-                return late
             if end is not ArgProbeOutcome.OPEN:
                 found = {at: self._fitting(left[at], met[at]) for at in left}
                 more = end is ArgProbeOutcome.FAILS

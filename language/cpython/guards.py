@@ -10,14 +10,21 @@ import warnings
 from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
-from types import CodeType, FunctionType, GeneratorType, MappingProxyType, MethodType
+from types import (
+    CodeType,
+    FunctionType,
+    GeneratorType,
+    MappingProxyType,
+    MethodType,
+    SimpleNamespace,
+)
 from typing import Any, NamedTuple
 
 from ...support.annotations import signature_of
 from ..base.diagnostics import read_source
 from ..base.failures import ActionDisabled
 from ..declare.declarations import require
-from ..declare.late_guards import late_guard
+from ..declare.late_guards import conjuncts, late_guard
 from .probes import is_listing
 from .reachable_code import nested
 
@@ -75,6 +82,31 @@ def may_change(node: ast.AST, names: frozenset[str]) -> bool:
         or (isinstance(one, ast.Call) and getattr(one.func, "id", None) in names)
         for one in ast.walk(node)
     )
+
+
+def is_switched_off(step: Any, parameters: Mapping[str, object]) -> bool:
+    """True if the spec's parameters alone make a guard false, outside all branches of a step."""
+    code = step.__code__
+    own = {*code.co_varnames, *code.co_cellvars, *code.co_freevars}
+    scope = {name: value for name, value in step.__globals__.items() if name not in own}
+    scope[code.co_varnames[0]] = SimpleNamespace(**parameters)
+    for statement in body_of(code):
+        match statement:
+            case ast.Expr(ast.Call(ast.Name(name), [test, *_])) if scope.get(name) is require:
+                if any(_is_false(part, scope) for part in conjuncts(test)):
+                    return True
+        if any(isinstance(part, ast.Return) for part in ast.walk(statement)):
+            break
+    return False
+
+
+def _is_false(test: ast.expr, scope: dict[str, Any]) -> bool:
+    if any(isinstance(part, ast.Call) for part in ast.walk(test)):
+        return False
+    try:
+        return not eval(_compiled(test), {**scope, "__builtins__": {}})
+    except Exception:  # noqa: BLE001 - it reads more than parameters
+        return False
 
 
 def late_values(

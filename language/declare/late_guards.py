@@ -31,6 +31,8 @@ _PURE_FUNCTIONS = (
     *(max, min, range, replace, reversed, set, sorted, str, sum, tuple, zip),
 )
 _PURE_METHODS = {*dir(tuple), *dir(frozenset), *dir(str), "get", "items", "keys", "values"}
+_BEGINS_WITH_TEST = ast.If | ast.IfExp | ast.While | ast.Assert | ast.BoolOp
+_MAY_SKIP_ALL = ast.For | ast.Try | ast.Match | ast.Lambda
 
 
 class LateGuard(NamedTuple):
@@ -38,11 +40,15 @@ class LateGuard(NamedTuple):
 
     It has one of the forms `p in c`, `p == v` and `a <= p < b`. In the first, `c` may be an entry
     that the parameter itself selects, as in `m in self.inbox[m.to]`.
+
+    `follows_assertion`: the step may meet an `assert` or a `raise` before it has looked into the
+    parameter. Such a failure counts even where the guard admits nothing.
     """
 
     parameter: str
     leading: int
     test: ast.Compare
+    follows_assertion: bool
 
     def collection(self, entries: Callable[[ast.expr, str], str]) -> str:
         """The text of an iterable with the values, in which the parameter does not occur.
@@ -109,6 +115,14 @@ class _Frame:
     has_returned: bool = False  # on some way without the guard
 
 
+class _Addition(NamedTuple):
+    """A value that is added to a variable. A reply comes after a look into the parameter."""
+
+    variable: str
+    value: ast.expr
+    is_reply: bool
+
+
 @dataclass
 class _Effects:
     """The effects of the code ahead of a guard. The sets hold names of variables."""
@@ -116,7 +130,7 @@ class _Effects:
     read: set[str] = field(default_factory=set)
     stored: set[str] = field(default_factory=set)
     shrunk: set[str] = field(default_factory=set)
-    added: list[tuple[str, ast.expr]] = field(default_factory=list)
+    added: list[_Addition] = field(default_factory=list)
     aliased: set[str] = field(default_factory=set)  # may have been given another name
     iterated: set[str] = field(default_factory=set)  # only their elements have got a name
     changes_alias: bool = False
@@ -144,7 +158,8 @@ class _GuardSearch:
         self._parts = members_of(spec)
         self._arguments = step.__code__.co_varnames[: step.__code__.co_argcount]
         self._effects = _Effects()
-        self._reads_parameter = False
+        self._reads_parameter = False  # on every way to this place
+        self._follows_assertion = False
         self._is_late = False
         self._leading_locals: set[str] = set()
         self._leading_variables: set[str] = set()
@@ -159,7 +174,8 @@ class _GuardSearch:
             self._end_without_guard()
         if len(self._tests) != 1 or not self._is_late:
             return None
-        return LateGuard(self._parameter, leading, *self._tests.values())
+        (test,) = self._tests.values()
+        return LateGuard(self._parameter, leading, test, self._follows_assertion)
 
     def _leading(self, frame: _Frame, body: list[ast.stmt]) -> int:
         """Pass the guards and locals that need no parameter from this one on, and count them."""
@@ -172,6 +188,7 @@ class _GuardSearch:
             if self._effects.changes or self._effects.branches:
                 return count
             self._is_late = False
+            self._follows_assertion = False
             if not isinstance(statement, ast.Expr | ast.Assert):
                 self._leading_locals |= _assigned(statement)
             self._leading_variables = set(self._effects.read)
@@ -239,10 +256,15 @@ class _GuardSearch:
     def _arms(self, frame: _Frame, statement: ast.stmt, arms: list[list[ast.stmt]]) -> bool:
         self._is_late = True
         before = frame.values
+        has_read = self._reads_parameter
         ends = []
+        reads = []
         for arm in arms:
             frame.values = dict(before)
+            self._reads_parameter = has_read
             ends.append(self._block(frame, arm))
+            reads.append(self._reads_parameter)
+        self._reads_parameter = all(reads)
         frame.values = before
         _forget(frame, statement)
         return all(ends)
@@ -300,7 +322,8 @@ class _GuardSearch:
         if variable and method.attr in ("discard", "remove"):
             self._effects.shrunk.add(variable)
         elif variable and method.attr in ("add", "append") and arguments:
-            self._effects.added.append((variable, self._resolved(frame, arguments[0])))
+            value = self._resolved(frame, arguments[0])
+            self._effects.added.append(_Addition(variable, value, self._reads_parameter))
         else:
             self._store(frame, method.value)
             self._effects.changes_alias = True  # A method of a record may change its arguments.
@@ -338,6 +361,8 @@ class _GuardSearch:
             case ast.Assert() | ast.Raise() | ast.Compare() if self._is_int:
                 self._refuse_test_of_int(frame, node)
         self._scan_children(frame, node, is_test=is_test)
+        if isinstance(node, ast.Assert | ast.Raise) and not self._reads_parameter:
+            self._follows_assertion = True
 
     def _scan_children(self, frame: _Frame, node: ast.AST, *, is_test: bool) -> None:
         if isinstance(node, ast.Attribute | ast.Subscript):
@@ -352,6 +377,7 @@ class _GuardSearch:
                 elif not is_test:
                     self._effects.aliased.add(name)
                 return
+        reads = [self._reads_parameter]
         for child in ast.iter_child_nodes(node):
             is_source = child is getattr(node, "iter", None)
             if is_source and (variable := self._whole_variable(frame, child)):
@@ -359,6 +385,12 @@ class _GuardSearch:
                 self._effects.iterated.add(variable)
             else:
                 self._scan(frame, child, is_test=is_test)
+            if isinstance(child, ast.expr):
+                reads.append(self._reads_parameter)
+        if isinstance(node, _BEGINS_WITH_TEST):
+            self._reads_parameter = reads[1]
+        elif isinstance(node, _MAY_SKIP_ALL) or hasattr(node, "generators"):
+            self._reads_parameter = reads[0]
 
     def _whole_variable(self, frame: _Frame, node: ast.AST) -> str:
         resolved = self._resolved(frame, node)
@@ -393,7 +425,7 @@ class _GuardSearch:
             raise _NoGuardError
 
     def _require(self, frame: _Frame, condition: ast.expr, is_certain: bool) -> bool:
-        for conjunct in _conjuncts(condition):
+        for conjunct in conjuncts(condition):
             if isinstance(conjunct, ast.Constant) and not conjunct.value:
                 return True
             test = self._test(self._resolved(frame, conjunct)) if is_certain else None
@@ -460,7 +492,7 @@ class _GuardSearch:
             aliased = aliased | effects.iterated
         if effects.changes_alias and (is_local or is_new or variables & aliased):
             return False
-        added = [value for variable, value in effects.added if variable in variables]
+        added = [addition for addition in effects.added if addition.variable in variables]
         if variables & effects.stored:
             return False
         if not added and not variables & effects.shrunk:
@@ -477,12 +509,13 @@ class _GuardSearch:
             return bool(keys) and keys <= set(self._arguments[1:]) and self._is_mailbox(node.value)
         return isinstance(node, ast.Attribute) and self._is_mailbox(node.value)
 
-    def _is_sent(self, value: ast.expr) -> bool:
+    def _is_sent(self, addition: _Addition) -> bool:
         """True if a value that the step adds is not the one that it goes on to take.
 
         A step that has looked into its message has got it before it sends anything.
         """
-        if self._reads_parameter:
+        value = addition.value
+        if addition.is_reply or self._reads_parameter:
             return not self._is_parameter(value)
         names = self._step.__globals__
         sent = names.get(ast.unparse(value.func)) if isinstance(value, ast.Call) else None
@@ -611,9 +644,10 @@ def _root(node: ast.expr) -> ast.expr:
     return node
 
 
-def _conjuncts(test: ast.expr) -> Iterator[ast.expr]:
+def conjuncts(test: ast.expr) -> Iterator[ast.expr]:
+    """The operands of nested `and`s."""
     if isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And):
         for part in test.values:
-            yield from _conjuncts(part)
+            yield from conjuncts(part)
     else:
         yield test

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
+from ....language.cpython.guards import is_switched_off
 from ....language.cpython.machine import SpecMachine
 from ....language.cpython.semantics import AliasedState
 from ....language.declare.processes import variables_of
@@ -145,6 +146,7 @@ class _CPythonModelCheck:
             properties=self._verdicts,
             violations=tuple(self._violations),
             coverage=search.coverage,
+            switched_off=tuple(self._switched_off()),
             omissions=tuple(self._omissions()),
             witnesses={name: len(trace.states) for name, trace in runs.items()},
             witness_traces=runs,
@@ -160,6 +162,12 @@ class _CPythonModelCheck:
             growth=parts,
             cut_short=bool(reason),
         )
+
+    def _switched_off(self) -> Iterator[str]:
+        parameters = self._machine.program.parameters
+        for name, rule in self._machine.rules.actions.items():
+            if not self._search.coverage[name] and is_switched_off(rule.function, parameters):
+                yield name
 
     def _decide(self) -> None:
         """Judge what needs a complete search."""

@@ -49,9 +49,10 @@ def needed(
 ) -> Iterator[LateGuard]:
     """The late guards of the parameters for which the engines would find no values."""
     for depth, parameter in enumerate(action.parameters):
-        lacks_values = is_open(parameter.type) and drawn_from(action, depth) is None
-        if lacks_values and (guard := _guard_of(shape, sources, method, depth, parameter.type)):
-            yield guard
+        if is_open(parameter.type) and drawn_from(action, depth) is None:
+            guard = _guard_of(shape, sources, method, depth, parameter.type)
+            if guard and not guard.follows_assertion:  # An early guard would hide its failure.
+                yield guard
 
 
 def inserted(body: Builder, nodes: Sequence[ast.stmt], late: Sequence[LateGuard]) -> list[ast.stmt]:

@@ -9,6 +9,7 @@ from textwrap import indent
 
 import pytest
 
+from quorate import api
 from quorate.checkers.specs.explorer import explore
 from quorate.language import SpecErrors
 from quorate.language.ir.verifier import verify
@@ -155,7 +156,6 @@ def test_a_guard_that_may_admit_other_values_names_none(body):
     [
         ("count = self.heard[m.src + m.dst]", "holds"),  # only Ping(1, 1) would fail
         ("count = self.heard[m.dst + 1]", "error"),
-        ("require(list(range(len(self.network)))[0] <= m.dst)", "holds"),
     ],
 )
 def test_a_failure_counts_only_for_a_message_in_flight(body, verdict):
@@ -171,6 +171,48 @@ def test_a_failure_before_the_first_use_of_the_message_counts_without_one():
     (step,) = evaluator.successors(*evaluator.initial_states())
     assert isinstance(step.target, Trap)
     assert outcome(checked(text, 1))[0] == "error"
+
+
+@pytest.mark.parametrize(
+    "ahead",
+    [
+        "self.turn = 1\nassert self.network",
+        "if not self.network:\n raise ValueError",
+        "assert m in self.network",
+        "if self.turn > 1:\n x = m.src\nassert self.network",
+        "if self.turn > 1:\n x = m.src\nself.send(Ping(1, 1))",
+        "x = self.turn > 1 and m.src\nself.send(Ping(1, 1))",
+        "for i in range(self.turn):\n x = m.src\nself.send(Ping(1, 1))",
+    ],
+)
+def test_code_that_needs_no_message_is_not_hidden_by_the_guard(ahead):
+    body = ahead + "\nself.receive(m)" + NOTE
+    with pytest.raises(SpecErrors, match="no guard gives its values"):
+        instance_of(source(body), 1)
+    found = outcome(checked(source(body), 1))
+    expected = twin(body)
+    assert found == expected or found[0] == expected[0] != "holds"
+
+
+@pytest.mark.parametrize(
+    "ahead",
+    [
+        "self.turn = 1\nshare = 2 // len(self.network)",
+        "require(list(range(len(self.network)))[0] <= m.dst)",
+    ],
+)
+def test_cpython_reports_an_exception_that_needs_no_message(tmp_path, monkeypatch, ahead):
+    monkeypatch.chdir(tmp_path)
+    body = ahead + "\nself.receive(m)"
+    (tmp_path / "sharing.py").write_text(source(body))
+    found = api.check("sharing.py", parameters={"nodes": 1}, workers=1, confirm="all")
+    assert found.evidence.result.verdict.value == "error"
+
+
+def test_a_guard_that_may_fail_is_not_moved_before_its_condition():
+    body = "require(m.src + self.turn > 1)\nrequire(m in self.inbox[self.turn + 2])"
+    with pytest.raises(SpecErrors, match="no guard gives its values"):
+        instance_of(source(body), 1)
 
 
 AHEAD = [
@@ -211,3 +253,10 @@ def test_generated_steps_are_refused_or_agree_with_the_twin():
         accepted += 1
         assert twin(body) == outcome(checked(source(body), 1)) == ("holds", states), body
     assert accepted > 5
+
+
+@pytest.mark.parametrize(("guard", "idle"), [("self.lossy", []), ("self.turn", ["hear"])])
+def test_an_action_that_a_parameter_switches_off_is_no_doubt(guard, idle):
+    result = checked(source(f"self.receive(m)\nrequire({guard})"), 1)
+    assert result.coverage["lose"] == 0
+    assert result.never_taken() == idle
