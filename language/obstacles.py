@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import linecache
 import re
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ..support.escaping import plain
@@ -49,6 +50,15 @@ def obstacles_of(instance: Instance) -> tuple[CompilerObstacle, ...]:
         with contextlib.suppress(Exception):
             found.extend(on_large_stack(survey, instance, CapacityTable()))
     return tuple(dict.fromkeys(map(_obstacle, found.all())))
+
+
+def obstacle_lines(obstacles: Sequence[CompilerObstacle]) -> Iterator[str]:
+    """A heading, and each obstacle with its replacement."""
+    places = f"these {len(obstacles)} places" if len(obstacles) > 1 else "this place"
+    yield f"to get it compiled, rewrite {places}:"
+    for obstacle in obstacles:
+        yield f"  {obstacle}"
+        yield f"    instead: {obstacle.advice}"
 
 
 def survey(instance: Instance, capacities: CapacityTable) -> DiagnosticSink:

@@ -11,9 +11,13 @@ from typing import NamedTuple
 
 from ...checkers.result import PYTHON, SWARM, CheckResult, SymmetryObstacle
 from ...checkers.specs.second_opinion.entry_points import engine_alone
+from ...language.base.diagnostics import CompilerObstacle
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind, TrapKind
+from ...language.obstacles import obstacle_lines
+from ...language.outline import SLOWER
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
@@ -21,6 +25,8 @@ from ..catalog.settings import CheckSettings
 from ..observer import ProgressMeter, doing, notify, progress_meter, running_user_code
 from .advice import SpeedupAdvisor
 from .instances import build, implementation, under_python
+
+_LONG_SEARCH = 3.0  # seconds
 
 EXPLORE = "explore"
 PROVE = "prove"
@@ -108,10 +114,30 @@ def answer(
     limits: CheckLimits,
     *,
     quiet: bool,
+    obstacles: tuple[CompilerObstacle, ...] = (),
 ) -> CheckResult:
-    """Run an engine. Raises UsageError, SpecErrors."""
-    with progress_meter(quiet=quiet) as progress:
-        return _ENGINES[engine].start(_EngineInputs(model, instance, settings, limits, progress))
+    """Run an engine. `obstacles` have left the spec to CPython. Raises UsageError, SpecErrors."""
+    with progress_meter(quiet=quiet) as meter:
+        progress = _ObstacleMeter(meter, obstacles) if obstacles else meter
+        result = _ENGINES[engine].start(_EngineInputs(model, instance, settings, limits, progress))
+    return replace(result, compiler_obstacles=obstacles)
+
+
+class _ObstacleMeter(ProgressMeter):
+    """Lists the obstacles once a search is long: rewriting them may be quicker than waiting."""
+
+    def __init__(self, meter: ProgressMeter, obstacles: tuple[CompilerObstacle, ...]) -> None:
+        self._meter = meter
+        self._untold = [SLOWER, *obstacle_lines(obstacles)]
+        self._due = Deadline(_LONG_SEARCH)
+
+    def say(self, text: str) -> None:
+        while self._untold and self._due.is_over:
+            self.tell(self._untold.pop(0))
+        self._meter.say(text)
+
+    def tell(self, text: str) -> None:
+        self._meter.tell(text)
 
 
 @dataclass(frozen=True)

@@ -63,8 +63,8 @@ def decided(
             advice = f"Leave it out, or change what is {instance.refusal}"
             raise UsageError(f"{given[0]} needs a compiled spec. {advice}")
         obstacles = obstacles_of(instance)
-        result = answer(PYTHON, model, instance, settings, limits, quiet=quiet)
-        return instance, replace(result, compiler_obstacles=obstacles)
+        result = answer(PYTHON, model, instance, settings, limits, quiet=quiet, obstacles=obstacles)
+        return instance, result
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
     check = _CompiledCheck(
@@ -201,14 +201,18 @@ class _CompiledCheck:
         self, result: CheckResult | None, opinion: SecondOpinion
     ) -> tuple[Instance, CheckResult]:
         """Let CPython decide. If both meet an error, the engine's report of it stays."""
-        instance, own = self._plain_search(PYTHON, in_place_of(self.engine, self.limits))
+        instance = self._python()
+        limits = in_place_of(self.engine, self.limits)
+        stores = obstacles_of(self.instance) if opinion.store else ()
+        own = answer(
+            PYTHON, self.model, instance, self.settings, limits, quiet=self.quiet, obstacles=stores
+        )
         if result is not None and result.verdict is own.verdict is Verdict.ERROR:
             agreement = SecondOpinion(opinion.states, failed=True)
             return self.instance, replace(result, second_opinion=agreement)
         if self.engine == PROVE:
             own = unproved(own)
-        stores = obstacles_of(self.instance) if opinion.store else ()
-        return instance, replace(own, second_opinion=opinion, compiler_obstacles=stores)
+        return instance, replace(own, second_opinion=opinion)
 
 
 def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:

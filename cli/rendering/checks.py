@@ -23,6 +23,7 @@ from ...checkers.result import (
     premises,
 )
 from ...checkers.specs.growth import growth_note
+from ...language.obstacles import obstacle_lines
 from ...support.memory import size
 from ...support.omissions import Omission, limits_among, sentences
 from ...support.plurals import counted
@@ -88,10 +89,7 @@ def _obstacles(result: CheckResult) -> Iterator[Line]:
     """The places to rewrite. The line above has named one, and for a store its copy too."""
     obstacles = result.compiler_obstacles
     if len(obstacles) > 1:
-        yield f"to get it compiled, rewrite these {len(obstacles)} places:"
-        for obstacle in obstacles:
-            yield Text(f"  {obstacle}")
-            yield Text(f"    instead: {obstacle.advice}")
+        yield from map(Text, obstacle_lines(obstacles))
     elif obstacles and result.not_compiled:
         yield Text(f"  instead: {obstacles[0].advice}")
 

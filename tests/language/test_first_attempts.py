@@ -70,6 +70,16 @@ def test_every_obstacle_is_listed_with_its_replacement():
     assert all(found.advice for found in result.compiler_obstacles)
 
 
+@pytest.mark.parametrize(("seconds", "times"), [(0, 1), (1e9, 0)])
+def test_a_long_search_lists_the_obstacles_while_it_runs(monkeypatch, seconds, times):
+    monkeypatch.setattr("quorate.api.running.engines._LONG_SEARCH", seconds)
+    monkeypatch.setattr("quorate.checkers.specs.cpython.search._CHECK_EVERY", 0)
+    Path("many.py").write_text(MANY)
+    told = []
+    api.check("many.py", progress=told.append)
+    assert str(told).count("to get it compiled") == times
+
+
 def test_the_benchmark_tells_a_fallback_from_a_refusal(tmp_path):
     quorate = str(Path(sys.executable).with_name("quorate"))
     for text, is_accepted in (MANY, True), (MANY.replace("require(v)", "self.n = i"), False):
