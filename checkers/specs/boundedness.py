@@ -55,7 +55,7 @@ def unbounded(
     records = [_Record(part, _is_guarded(part, ceilings)) for part in parts]
     # The search reports what goes wrong in a step, if it ever gets there.
     errors = UsageError, SpecErrors, DeclarationError, DeclarationErrors, Trapped, LimitReached
-    with contextlib.suppress(*errors), machine.entered():
+    with contextlib.suppress(*errors), machine.entered(), machine.until(deadline):
         _GrowingRuns(machine, records, deadline).take()
     return tuple(record.part for record in records if not record.is_bounded)
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
+from ...support.limits import Deadline
 from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
@@ -72,6 +73,7 @@ class SpecMachine(PropertyEvaluator):
         self.by_identity: set[tuple[str, str]] = set()
         """Actions with a parameter that has been an object which its fields do not identify."""
         self._returned: object = None
+        self._deadline: Deadline | None = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
         self._calls: dict[tuple[ActionRule, Binding], _Call] = {}
@@ -136,6 +138,17 @@ class SpecMachine(PropertyEvaluator):
             yield
         finally:
             self._run.lifted = False
+
+    @contextlib.contextmanager
+    def until(self, deadline: Deadline) -> Iterator[None]:
+        """Within it, LimitReached may be raised between two steps out of the same state."""
+        self._deadline = deadline
+        try:
+            yield
+        finally:
+            self._deadline = None
+            self._run.rewind()
+            self.objects.read.clear()
 
     def _recalled(
         self, rules: Iterable[ActionRule], state: Snapshot, cuts: list[PrunedStep]
@@ -287,6 +300,8 @@ class SpecMachine(PropertyEvaluator):
         found = []
         unordered = False
         while True:
+            if self._deadline is not None:
+                self._deadline.check()
             live, thawing = objects.live(state, sets)
             arguments = [
                 argument.value if argument.fixed and not sets else self._thawed(argument, thawing)
@@ -382,6 +397,8 @@ class SpecMachine(PropertyEvaluator):
         self, rule: ActionRule, state: Snapshot, made: Callable[[SnapshotReader], list[Any]]
     ) -> ArgProbeOutcome:
         """Run an action on probes, with all its choices. Raises what they raise."""
+        if self._deadline is not None:
+            self._deadline.check()
         run = self._run
         probing.either = run.choose
         probing.raised = None

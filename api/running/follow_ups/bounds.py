@@ -18,13 +18,15 @@ from ...catalog.registry import Model
 from ..saving import saved_of
 
 _SECONDS = 3.0
+_AFTER_INTERRUPT = 1.0
 
 
 def with_safe_bounds(
     result: CheckResult, model: Model, instance: Instance, trace_dir: Path
 ) -> CheckResult:
     """Propose no bound for what has one, and none that a saved counterexample exceeds."""
-    parts = unbounded(result.growth, machine_of(instance), Deadline(_SECONDS))
+    deadline = Deadline(_AFTER_INTERRUPT if result.interrupted else _SECONDS)
+    parts = unbounded(result.growth, machine_of(instance), deadline)
     if parts:
         parts = admitting(parts, list(_saved_states(model, trace_dir)))
     limits = limits_of(parts)

@@ -83,9 +83,7 @@ class _Attempts:
 
             if (saved := saved_symmetry_rules(options.checkpoint)) is not None:
                 return saved
-        if (
-            self._choice and self._choice.is_sound
-        ):  # The states that it skips would not be compared.
+        if self._choice and self._choice.is_sound:  # Skipped states would not be compared.
             return SymmetryRules.LISTS
         if options.deadlock and bounds(self._instance.ir):  # Nor would the steps beyond a bound.
             return SymmetryRules.COMPARED_PREDICATES

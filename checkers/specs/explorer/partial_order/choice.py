@@ -109,8 +109,15 @@ class PartialOrderChoice:
         if self.why_not:
             self.decision = Decision.DECLINED
             return
-        limits = SearchLimits(max_states=TRIAL)
-        trial = self._search(marked.functions(), goals, limits, faster=lambda: None, workers=1)
+        limits = SearchLimits(max_states=TRIAL, seconds=deadline.seconds)
+        trial = self._search(
+            marked.functions(),
+            goals,
+            limits,
+            faster=lambda: None,
+            workers=1,
+            spent=deadline.elapsed,
+        )
         with closing(trial):
             end = trial.run()
         if end is SearchEnd.INTERRUPTED:
