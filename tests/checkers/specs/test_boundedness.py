@@ -1,4 +1,4 @@
-"""The runs that tell bounded parts from growing ones keep their deadline."""
+"""The runs that tell bounded parts from growing ones."""
 
 import pytest
 
@@ -8,6 +8,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.support.limits import Deadline, LimitReached
 from quorate.tests.generated.sources import loaded
 
+CLOCK = growing_parts([[{"clock": n} for n in range(end)] for end in (3, 5, 7)])
 WIDE = """
 from quorate.language import *
 class Generated(Spec):
@@ -33,14 +34,31 @@ class AfterTenSteps(Deadline):
 
 @pytest.mark.parametrize("role", ["action", "start"])
 def test_the_runs_end_within_a_state_and_leave_the_machine_usable(role):
-    parts = growing_parts([[{"clock": n} for n in range(end)] for end in (3, 5, 7)])
     deadline = AfterTenSteps()
     with loaded(WIDE.format(role=role)) as spec:
         instance = under_cpython(spec, {})
         machine = machine_of(instance)
         machine.on_end = deadline.steps.append
-        assert unbounded(parts, machine, deadline) == parts
+        assert unbounded(CLOCK, machine, deadline) == CLOCK
         assert len(deadline.steps) == 10
         semantics = instance.reference()
         starts = semantics.initial_states()
         assert len({step.target for start in starts for step in semantics.successors(start)}) == 100
+
+
+STOPPING = """
+from quorate.language import *
+class Generated(Spec):
+    clock: int = 0
+    @action
+    def tick(self):
+        require(self.clock != {last})
+        self.clock += 1
+"""
+
+
+@pytest.mark.parametrize(("last", "is_bounded"), [(9, True), (4, False), (-1, False)])
+def test_a_part_is_bounded_if_the_runs_end_no_lower_than_the_search(last, is_bounded):
+    with loaded(STOPPING.format(last=last)) as spec:
+        machine = machine_of(under_cpython(spec, {}))
+        assert unbounded(CLOCK, machine, Deadline()) == (() if is_bounded else CLOCK)

@@ -150,6 +150,30 @@ def test_code_that_sees_the_order_is_searched_in_full(body):
     assert result.distinct_states == reference_search(instance.evaluator()).distinct
 
 
+MARKS = """
+from quorate.language import *
+class Generated(Spec):
+    nodes: Nodes
+    mark: dict[Node, int] = each(0)
+    @action
+    def put(self, n: Node) -> None:
+        self.mark[n] = 1
+    @{role}
+    def look(self):
+        marks = [self.mark[n] for n in self.nodes]
+        {word} marks[0] {relation} marks[1]
+"""
+
+
+@pytest.mark.parametrize("relation", ["<=", ">="])  # Either state may stand for its orbit.
+@pytest.mark.parametrize(("role", "word"), [("invariant", "return"), ("action", "assert")])
+def test_a_failure_in_a_renamed_state_is_found(role, word, relation):
+    instance = instance_of(MARKS.format(role=role, word=word, relation=relation), 2)
+    result = explore_compiled(instance, symmetry=True, once=True)
+    assert result.verdict.value == "violated"
+    assert result.unreduced
+
+
 def test_too_many_renamings_are_not_compared():
     assert explore_compiled(with_body(COMPARED[0], nodes=6), symmetry=True, once=True).unreduced
 
