@@ -73,7 +73,7 @@ class FileService(RejoiningService):
 
         An old replica can have the current version and yet lack appends. The master clones anew.
         """
-        entries = await self.retry(self._entries_held_elsewhere)
+        entries = await self.wait_until_safe(self._entries_held_elsewhere)
         for replica in self._server.core.replicas.values():
             self._server.journal.write([Persist(Collect(replica.handle, replica.version))])
         for part, log in self._operation_logs().items():

@@ -155,9 +155,10 @@ class ShardedStore(RejoiningService):
                 self._directory.handle(Publish(view.ring))
         itself = frozenset({node.name})
         without = await self.retry(lambda: self._changed_ring(_RingQuestion(remove=itself)))
-        await self.retry(lambda: self._require_taken_over(without))
-        node.take_part()
+        await self.wait_until_safe(lambda: self._require_taken_over(without))
+        # In the other order, a crash between the two would leave it outside the ring for good.
         whole = await self.retry(lambda: self._changed_ring(_RingQuestion(add=itself)))
+        node.take_part()
         await self.retry(lambda: self._require_taken_over(whole))
 
     def remedy(self) -> str:

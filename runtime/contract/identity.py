@@ -5,6 +5,9 @@ with. So founders need no vote on it: each brings its own part, and nodes that a
 pool what they know. An entry is stored before anything else is exchanged, so a crash can only leave
 a node knowing less. Whoever holds data of a majority has heard of a majority of the founders, and
 two clusters of the same names then differ in at least one entry.
+
+A node that rejoins begins a new generation, above all that its peers know. A peer that knows only
+an earlier generation, as an older copy does, is no witness against it.
 """
 
 from __future__ import annotations
@@ -46,6 +49,10 @@ class PeerGreeting:
     may_lose_data: bool = False
     your_mark: WriteMark | None = None
     """The last write to `your_folder` that the sender has heard of."""
+    generation: int = 0
+    your_generation: int = 0
+    """The receiver's latest generation that the sender has heard of."""
+    is_waiting: bool = False
 
 
 class PeerObjection(NamedTuple):
@@ -71,14 +78,37 @@ class NodeIdentity:
     may_lose_data: bool = False
     """If true, peers take this node back with a new folder."""
     is_flawed: bool = False
+    generations: dict[str, int] = field(default_factory=dict)
+    """The generation of each node that is known to have rejoined, this one included."""
+    is_waiting: bool = False
+    """True while it waits to rejoin. Peers store nothing of it, so its latest folder can return."""
+
+    @property
+    def generation(self) -> int:
+        """The node's own generation."""
+        return self.generations.get(self.node, 0)
+
+    def begin_generation(self) -> None:
+        """Stop waiting, and take the place of all earlier folders of this node."""
+        self.generations[self.node] = self.generation + 1
+        self.is_waiting = False
 
     def greeting(self, to: str) -> PeerGreeting:
         """The greeting for a peer."""
         is_new = not (self.met and self.cluster.folders)
         # A sole founder is a majority: with a new folder, it has founded another cluster.
         is_sole = self.same_founders and self.cluster.founders == (self.node,)
-        said = self.cluster, self.met.get(to, ""), is_new, self.may_lose_data and not is_sole
-        return PeerGreeting(self.node, self.folder, *said)
+        return PeerGreeting(
+            self.node,
+            self.folder,
+            self.cluster,
+            your_folder=self.met.get(to, ""),
+            is_new=is_new,
+            may_lose_data=self.may_lose_data and not is_sole,
+            generation=self.generation,
+            your_generation=self.generations.get(to, 0),
+            is_waiting=self.is_waiting,
+        )
 
     def objection(self, theirs: PeerGreeting) -> PeerObjection | None:
         """The reason to refuse a peer, if any. The peer comes to the same conclusion."""
@@ -94,12 +124,20 @@ class NodeIdentity:
         for one, witness in ((theirs, mine), (mine, theirs)):
             known = witness.your_folder
             is_other = known != one.folder if known else one.node in differing
-            if is_other and not one.may_lose_data:
+            has_rejoined = one.generation > witness.your_generation
+            if is_other and not (one.may_lose_data or has_rejoined):
                 return replaced_folder(one.node, witness.node)
         return None
 
     def accept(self, theirs: PeerGreeting) -> bool:
         """Pool what a peer knows, if there is no objection to it. True if anything has changed."""
+        if theirs.is_waiting:
+            return False
+        generations = dict(self.generations)
+        if theirs.generation > generations.get(theirs.node, 0):
+            self.generations[theirs.node] = theirs.generation
+        if self.may_lose_data and theirs.your_generation > self.generation:
+            self.generations[self.node] = theirs.your_generation
         known, said, before = self.cluster, theirs.cluster, self.met.get(theirs.node, "")
         # A node that returns with a new folder takes the place of the one it was founded with.
         is_new = self.greeting(theirs.node).is_new
@@ -107,7 +145,7 @@ class NodeIdentity:
         self.cluster = ClusterIdentity(known.founders or said.founders, folders)
         if theirs.folder != before:
             self.met[theirs.node] = theirs.folder
-        return self.cluster != known or theirs.folder != before
+        return self.cluster != known or theirs.folder != before or self.generations != generations
 
     def _is_one_cluster(
         self, mine: PeerGreeting, theirs: PeerGreeting, shared: set[str], differing: set[str]

@@ -18,6 +18,7 @@ _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"
 _FOLDER = f"{_APART}folder of "
 _CLUSTER = f"{_APART}cluster"
+_GENERATIONS = f"{_APART}generations"
 _VERSION = 2  # of a folder; one without an entry for its cluster has version 1
 
 
@@ -76,6 +77,10 @@ class DataFolder:
         if self.founders and not lost_data:
             folders = {node: own} | folders
         self.identity = NodeIdentity(node, own, ClusterIdentity(founders, dict(folders)), met)
+        self._generations: dict[str, int] = next(
+            (json.loads(entry) for key, entry in entries if key == _GENERATIONS), {}
+        )
+        self.identity.generations.update(self._generations)
         self._stored = clusters[-1] if clusters else None
         self.store_identity()
 
@@ -89,6 +94,11 @@ class DataFolder:
             self._stored, self.must_force = entry, True
             self.log.discard(_CLUSTER)
             self.log.append(_CLUSTER, json.dumps(entry).encode(), forced=False)
+        if self.identity.generations != self._generations:
+            self._generations = dict(self.identity.generations)
+            self.must_force = True
+            self.log.discard(_GENERATIONS)
+            self.log.append(_GENERATIONS, json.dumps(self._generations).encode(), forced=False)
 
     def note_folder(self, node: str, folder: bytes) -> None:
         """Remember a node's folder, durably before anything else leaves."""

@@ -38,6 +38,11 @@ def decode_mark(data: bytes) -> WriteMark:
     return WriteMark(*_MARK.unpack(data))
 
 
+def stored_bar(entries: Sequence[tuple[str, bytes]]) -> str:
+    """The evidence that a log lacks what its node has acknowledged, if a peer has given any."""
+    return next((entry.decode() for key, entry in entries if key == _FORGOTTEN), "")
+
+
 class FolderHistory:
     """The runs that have written to a log. The writes of earlier releases belong to run 0."""
 
@@ -52,7 +57,7 @@ class FolderHistory:
         self._last_writes[run] = log.writes
         self.mark = WriteMark(run, log.writes)
         """The last durable write."""
-        self.bar = next((entry.decode() for key, entry in entries if key == _FORGOTTEN), "")
+        self.bar = stored_bar(entries)
         """The reason why the node must not take part with this folder, if there is one."""
         self._run = secrets.randbits(63)
         log.append(_RUN, encode_mark(WriteMark(self._run, log.writes)), forced=False)
@@ -115,7 +120,7 @@ class PeerMarks:
         earlier = self._marks.get(key)
         self._marks[key] = mark
         if earlier is not None and earlier.run != mark.run:
-            self.sync()  # If the peer has rejoined, the earlier mark would bar it again.
+            self.sync()  # After `lost_data` at the peer, the earlier mark would bar it again.
 
     def sync(self) -> None:
         """Make the marks survive a loss of power."""

@@ -68,6 +68,9 @@ class NodeRuntime:
         """The cores that wait for their start. Messages for them are dropped."""
         self.absence = ""
         """The answer for clients, while the node starts or rejoins."""
+        self.has_entered = asyncio.Event()
+        """Set once the peers had their chance to object to the folder. Outside work that relies
+        on the folder must wait for it."""
         self._is_excused = settings.lost_data
         self.draining = False
         self.removal = ""
@@ -217,6 +220,7 @@ class NodeRuntime:
         self._store_bar(reason)
         if self.settings.rejoin and self.idle:
             self._is_excused = self.identity.may_lose_data = True
+            self.identity.is_waiting = True
             return False
         self.fail(ConfigError(f"{self.config.data}: {reason}. {self.advice()}"))
         return True
@@ -234,14 +238,22 @@ class NodeRuntime:
             return f"{suspicion}. {self.advice()}"
         return self.absence
 
+    def stop_waiting(self) -> None:
+        """Have the peers of a rejoining node take this folder in place of its earlier ones."""
+        if self.identity.is_waiting:
+            self.identity.begin_generation()
+            self.store_identity()
+
     def start_core(self, part: str) -> None:
         """Start a core, if it is idle."""
         if part in self.idle:
+            self.stop_waiting()
             self.idle.remove(part)
             self.cores[part].step(Start())
 
     def take_part(self) -> None:
         """Lift the folder's bar, if it has one, and start the idle cores."""
+        self.stop_waiting()
         self._store_bar("")
         for part in list(self.cores):
             self.start_core(part)

@@ -105,6 +105,7 @@ class _PeerLink:
         self.tried = False  # A dial has ended, for whatever reason.
         self.was_asked = False  # A dial has ended or was answered.
         self.told: ClusterIdentity | None = None  # in the writer's last greeting
+        self.told_generation = 0  # likewise
         self.refusal: PeerObjection | None = None  # at the last dial
         self.marked: WriteMark | None = None  # the last that the writer has sent
         self.probe: asyncio.Task[None] | None = None
@@ -493,18 +494,27 @@ class PeerStreams:
             if shared and objection.replaced == me.node:
                 return f"{greeting.node} has met {me.node} with another data folder"
             return ""
-        mark = greeting.your_mark
-        if mark is None or greeting.your_folder != me.folder or self._history.has(mark):
+        if greeting.your_folder != me.folder or greeting.your_generation < me.generation:
+            return ""
+        has_mark = greeting.your_mark is None or self._history.has(greeting.your_mark)
+        if has_mark and greeting.your_generation == me.generation:
             return ""
         return f"the folder of {me.node} is an older copy: it lacks what {greeting.node} was told"
 
     def _mark_of(self, peer: str) -> WriteMark | None:
-        return None if self._me.is_flawed else self._marks.get(peer, self._me.met.get(peer, ""))
+        return None if self._me.is_flawed else self._marks.get(peer, self._folder_of(peer))
+
+    def _folder_of(self, peer: str) -> str:
+        """The name under which a peer's marks are kept. Each generation has its own."""
+        folder = self._me.met.get(peer, "")
+        generation = self._me.generations.get(peer)
+        return f"{folder} {generation}" if generation else folder
 
     def _read(self, link: _PeerLink, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
-        folder = self._me.met.get(link.name, "")
+        folder = self._folder_of(link.name)
 
         async def run() -> None:
+            nonlocal folder
             while isinstance(frame := await read(), bytes):
                 await self._is_open.wait()
                 try:
@@ -523,6 +533,8 @@ class PeerStreams:
                     self._node.warn(f"left {link.name}: {objection.text}")
                     self._reset(link)
                     return
+                else:
+                    folder = self._folder_of(link.name)
 
         return asyncio.create_task(run())
 
@@ -551,12 +563,18 @@ class PeerStreams:
         return writer
 
     def _has_news(self, link: _PeerLink) -> bool:
-        is_current = link.marked == self._history.mark and link.told == self._me.cluster
-        return bool(link.queue) or not is_current
+        return bool(link.queue) or self._owes_greeting(link) or self._owes_mark(link)
+
+    def _owes_greeting(self, link: _PeerLink) -> bool:
+        return link.told != self._me.cluster or link.told_generation != self._me.generation
+
+    def _owes_mark(self, link: _PeerLink) -> bool:
+        return link.marked != self._history.mark and not self._me.is_waiting
 
     def _next_frame(self, link: _PeerLink) -> bytes:
-        if link.told != self._me.cluster:
+        if self._owes_greeting(link):
             link.told = self._me.cluster
+            link.told_generation = self._me.generation
             greeting = greetings.encoded(self._me, link.name)
             return msgspec.msgpack.encode((0, [("", _GREETING, greeting)]))
         items, budget = [], self._settings.max_message_bytes
@@ -569,7 +587,7 @@ class PeerStreams:
         if items:
             self._metrics.frames_sent += 1
             time = self._node.time
-        if link.marked != self._history.mark:
+        if self._owes_mark(link):
             link.marked = self._history.mark
             items.insert(0, ("", _MARK, encode_mark(link.marked)))
         return msgspec.msgpack.encode((time, items))

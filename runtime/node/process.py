@@ -146,6 +146,7 @@ class _NodeProcess:
             node.say("has rejoined")
         node.take_part()
         node.absence = ""
+        node.has_entered.set()
 
     def _answer_rejoining(self, request: HttpRequest) -> None:
         assert isinstance(self.service, RejoiningService)

@@ -53,6 +53,12 @@ class RejoiningService(NodeService):
             reason = f"{peer} runs an earlier release" if error.status == 404 else str(error)
             raise NotYetError(reason) from None
 
+    async def wait_until_safe(self, check: Callable[[], Awaitable[T]]) -> T:
+        """Retry a check that questions the peers. Only then do they give up the earlier folder."""
+        await self.retry(check)
+        self.node.stop_waiting()
+        return await self.retry(check)  # Those that answer now have stored the new generation.
+
     async def retry(self, step: Callable[[], Awaitable[T]]) -> T:
         """Repeat a step until it raises no NotYetError, and show the operator why it waits."""
         while True:
@@ -100,7 +106,7 @@ class MajorityService(RejoiningService):
 
     async def rejoin(self) -> None:
         """See `RejoiningService`."""
-        await self.retry(self._require_dispensable)
+        await self.wait_until_safe(self._require_dispensable)
         self.node.take_part()
         self._goal = None
         await self.retry(self._require_caught_up)

@@ -13,6 +13,7 @@ from ...support.results import Status, VerdictEnum
 from ..contract import ProtocolError
 from ..node.config import ConfigError
 from ..node.disk import entries_by_core
+from ..node.marks import stored_bar
 from ..node.service import NodeService, built_in, find
 from ..storage import FileLog, StorageError
 from .database import DatabaseError, PostgresDatabase
@@ -134,7 +135,10 @@ def _read(folder: Path, locks: ExitStack) -> TransactionLog:
     if not (folder / "log").is_file():
         raise ConfigError(f"{folder} is not the data folder of a node")
     try:
-        parts = entries_by_core(locks.enter_context(FileLog(folder / "log")))
+        log = locks.enter_context(FileLog(folder / "log"))
+        if reason := stored_bar(log.entries()):
+            raise ConfigError(f"{folder}: {reason}. Leave this folder out")
+        parts = entries_by_core(log)
         if OWN not in parts:
             raise ConfigError(f"{folder} is not the data folder of a commit protocol")
         identity = msgspec.json.decode(parts.pop(OWN)[-1][1], type=LogIdentity)

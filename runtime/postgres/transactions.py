@@ -326,6 +326,7 @@ class TransactionService(NodeService):
 
     async def _settle(self, name: TransactionName) -> None:
         """Carry out the log's decision. Without a record, this node has never voted yes."""
+        await self.node.has_entered.wait()  # An older copy of the folder may lack the record.
         self.node.driver.commit()
         work, stage = self._works.get(name.work), self.stages.get(name, {}).get("")
         if not self._database or (work and work.is_busy) or (stage and not stage.is_final):

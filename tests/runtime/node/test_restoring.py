@@ -267,6 +267,67 @@ def test_up_to_half_of_the_nodes_rejoin_together(protocol, size, tmp_path):
         assert {health(node)["keys"] for node in lost} == {len(store.told)}
 
 
+@pytest.mark.parametrize("is_empty", [True, *when_deep(False)])
+def test_an_older_copy_cannot_accuse_a_peer_that_has_rejoined_since(is_empty, tmp_path):
+    with Store("raft", tmp_path, size=2) as store:
+        store.wait_until_met()
+        sound, restored = store.nodes
+        back_up(sound)
+        store.write(sound)
+        back_up(restored)
+        kill(sound)
+        restore(sound)
+        if is_empty:
+            shutil.rmtree(sound.data)
+        sound.arguments.append(REJOIN)
+        sound.start()
+        store.write(sound)
+        kill(sound, restored)
+        restore(restored)
+        sound.start()
+        eventually(lambda: health(sound))
+        restored.arguments.append(REJOIN)
+        restored.start()
+        eventually(lambda: sound.process.poll() or health(restored).get("ready"))
+        assert sound.process.poll() is None, sound.output.read_text()
+        store.assert_whole(restored)
+
+        kill(sound)
+        restore(sound)
+        sound.arguments.remove(REJOIN)
+        assert_ends(sound)
+
+
+@pytest.mark.parametrize("protocol", by_depth(["raft"], ["raft", "sharding", "gfs"]))
+def test_the_latest_folders_still_count_after_others_have_waited_to_rejoin(protocol, tmp_path):
+    def waits(node):
+        status = health(node)
+        return "waits to rejoin:" in status.get("problem", "") and all(status["peers"].values())
+
+    with Store(protocol, tmp_path) as store:
+        store.wait_until_met()
+        older, empty, witness = store.nodes
+        back_up(older)
+        store.write(older, 12)
+        kill(older, empty)
+        for node in (older, empty):
+            node.data.rename(node.data.with_suffix(".latest"))
+            node.arguments.append(REJOIN)
+        older.data.with_suffix(".copy").rename(older.data)
+        start(older, empty)
+        eventually(lambda: waits(older) and waits(empty))
+        kill(older, empty)
+        for node in (older, empty):
+            shutil.rmtree(node.data)
+            node.data.with_suffix(".latest").rename(node.data)
+            node.arguments.remove(REJOIN)
+        start(older, empty)
+        for node in (older, empty):
+            eventually(lambda node=node: node.process.poll() or health(node).get("ready"))
+            assert node.process.poll() is None, node.output.read_text()
+        store.assert_whole(witness)
+
+
 def test_a_folder_with_outdated_members_is_replaced_under_a_new_name(tmp_path):
     joining = LocalCluster("raft", {"n4": None}, tmp_path, ["--set=join=true"])
     with Store("raft", tmp_path) as store, joining:

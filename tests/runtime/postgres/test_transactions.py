@@ -3,6 +3,9 @@
 import asyncio
 import json
 import re
+import shutil
+import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
@@ -13,11 +16,13 @@ from quorate.runtime.postgres.database import PostgresDatabase, SqlStatement
 from quorate.tests.cli.conftest import quorate
 from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.depth import when_deep
-from quorate.tests.runtime.node.nodes import eventually, health
+from quorate.tests.runtime.node.nodes import PATIENCE, eventually, health
 
 __all__ = ["quorate"]
 
 PATIENT = ["--timeout=600", "--set=request_seconds=120", "--set=lock_seconds=120"]
+SESSIONS = "FROM pg_stat_activity WHERE datname = 'n1'"
+CUT_OFF = f"SELECT pg_terminate_backend(pid, 9000) {SESSIONS}"
 
 
 @pytest.fixture
@@ -111,8 +116,7 @@ def crash(server, nodes, quorate):
     """Leave 6 committed but for n1's database, and 5 prepared in both and undecided."""
     with held_up(server, nodes, 6) as answer:
         server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
-        cut = "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity WHERE datname = 'n1'"
-        server.run("postgres", cut)
+        server.run("postgres", CUT_OFF)
     assert answer.result()[0] == 200
     server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
     with held_up(server, nodes, 5):
@@ -165,6 +169,32 @@ def test_resolve_and_restarts_finish_a_crash(
         restart(nodes[needed:])
         forget_all(nodes)
     assert server.having(5) == []
+
+
+def test_an_older_copy_does_not_roll_back_a_vote_that_it_has_forgotten(server, quorate, tmp_path):
+    with nodes_of("two-phase-commit", server, tmp_path) as nodes:
+        restored, *peers = nodes
+        copy = shutil.copytree(restored.data, tmp_path / "copy")
+        with held_up(server, nodes, 6) as answer:
+            server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
+            server.run("postgres", CUT_OFF)
+        assert answer.result()[0] == 200
+        kill(restored)
+        server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
+        shutil.rmtree(restored.data)
+        copy.rename(restored.data)
+        for peer in peers:  # The database answers sooner than they do.
+            peer.process.send_signal(signal.SIGSTOP)
+        restored.start()
+        eventually(lambda: server.run("postgres", f"SELECT 1 {SESSIONS}"))
+        time.sleep(0.5)
+        for peer in peers:
+            peer.process.send_signal(signal.SIGCONT)
+        assert restored.process.wait(PATIENCE) == 2
+    assert server.prepared() == ["n1"]
+    assert resolve(quorate, server, [restored])[0] == 2
+    assert resolve(quorate, server, peers) == (0, ["commit"])
+    assert server.having(6) == ["n1", "n2"]
 
 
 def test_a_client_leaves_nothing_in_the_session(server):
