@@ -42,7 +42,8 @@ class LateGuard(NamedTuple):
     that the parameter itself selects, as in `m in self.inbox[m.to]`.
 
     `follows_assertion`: the step may meet an `assert` or a `raise` before it has looked into the
-    parameter. Such a failure counts even where the guard admits nothing.
+    parameter, or for a value that an earlier test has named. Such a failure counts even where the
+    guard admits nothing.
     """
 
     parameter: str
@@ -159,6 +160,7 @@ class _GuardSearch:
         self._arguments = step.__code__.co_varnames[: step.__code__.co_argcount]
         self._effects = _Effects()
         self._reads_parameter = False  # on every way to this place
+        self._is_compared = False  # as in `m in self.dropped`, which names further values
         self._follows_assertion = False
         self._is_late = False
         self._leading_locals: set[str] = set()
@@ -361,8 +363,11 @@ class _GuardSearch:
             case ast.Assert() | ast.Raise() | ast.Compare() if self._is_int:
                 self._refuse_test_of_int(frame, node)
         self._scan_children(frame, node, is_test=is_test)
-        if isinstance(node, ast.Assert | ast.Raise) and not self._reads_parameter:
-            self._follows_assertion = True
+        if isinstance(node, ast.Assert | ast.Raise):
+            self._follows_assertion |= self._is_compared or not self._reads_parameter
+        elif isinstance(node, ast.Compare) and not self._reads_parameter:
+            operands = self._resolved(frame, [node.left, *node.comparators])
+            self._is_compared |= any(map(self._is_parameter, operands))
 
     def _scan_children(self, frame: _Frame, node: ast.AST, *, is_test: bool) -> None:
         if isinstance(node, ast.Attribute | ast.Subscript):

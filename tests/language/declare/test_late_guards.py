@@ -179,6 +179,7 @@ def test_a_failure_before_the_first_use_of_the_message_counts_without_one():
         "self.turn = 1\nassert self.network",
         "if not self.network:\n raise ValueError",
         "assert m in self.network",
+        "if m in self.side.network:\n assert m.src == 0\n return",
         "if self.turn > 1:\n x = m.src\nassert self.network",
         "if self.turn > 1:\n x = m.src\nself.send(Ping(1, 1))",
         "x = self.turn > 1 and m.src\nself.send(Ping(1, 1))",
