@@ -1,6 +1,8 @@
-"""Nodes' folders of version 1, written by commit f48bcdc6, open and get their identity.
+"""Nodes' folders of earlier releases open, and get their identity and their marks.
 
-`n1` and `n2` founded a Raft cluster, set `colour` to "red", and added `n3`.
+In version 1, written by commit f48bcdc6, `n1` and `n2` founded a Raft cluster, set `colour` to
+"red", and added `n3`. In version 2, written by commit 931c242a before there were marks, all three
+founded it.
 """
 
 import json
@@ -15,15 +17,20 @@ from quorate.runtime.node.config import ConfigError
 from quorate.runtime.node.disk import DataFolder
 from quorate.runtime.storage import FileLog
 from quorate.tests.runtime.node.nodes import answer, eventually, health
+from quorate.tests.runtime.node.test_restoring import Store, assert_ends, back_up, kill, restore
+
+
+def unpack(version, folder):
+    with tarfile.open(Path(__file__).parent / f"folders-version-{version}.tar.xz") as archive:
+        for member in archive:
+            (folder / member.name).parent.mkdir(exist_ok=True)
+            (folder / member.name).write_bytes(archive.extractfile(member).read())
+    return folder
 
 
 @pytest.fixture
 def kept(tmp_path):
-    with tarfile.open(Path(__file__).parent / "folders-version-1.tar.xz") as archive:
-        for one in archive:
-            (tmp_path / one.name).parent.mkdir(exist_ok=True)
-            (tmp_path / one.name).write_bytes(archive.extractfile(one).read())
-    return tmp_path
+    return unpack(1, tmp_path)
 
 
 def identity_in(folder):
@@ -40,6 +47,20 @@ def test_the_data_is_whole_and_all_nodes_get_one_identity(kept):
         eventually(lambda: all(sum(health(x).get("peers", {}).values()) == 2 for x in nodes))
     first, *others = (identity_in(one.data).cluster for one in nodes)
     assert (first.founders, others) == (("n1", "n2"), [first, first])
+
+
+def test_a_folder_without_marks_serves_and_is_noticed_if_it_is_restored_later(tmp_path):
+    cluster = Store("raft", unpack(2, tmp_path))
+    first, second, third = cluster.nodes
+    back_up(third)
+    with cluster:
+        cluster.wait_until_met()
+        assert answer(third, "GET", "/kv/colour") == (200, {"value": "red"})
+        kill(second)  # A write now needs the third node.
+        cluster.write(first, times=1)
+        kill(third)
+        restore(third)
+        assert_ends(third)
 
 
 @pytest.mark.parametrize("name", ["n1", "west"])
