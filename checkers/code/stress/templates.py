@@ -113,13 +113,22 @@ class NodeClusterView:
         return None
 
     def _is_about_a_node(self, name: str) -> bool:
-        """True if it begins with a node and a dot, or has two of: a node, `public`, a port."""
+        """True for a near miss of `NODE.public.PORT`. Other programs have names in braces too."""
         groups = "|".join({re.escape(node.group.lower()) for node in self.everybody})
         if re.match(rf"({groups})\d+\.", name.lower()):
             return True
         words = re.findall(r"\w+", name.lower())
-        ports = {key.lower() for node in self.everybody for key in node.ports}
-        nodes = [word for word in words if re.fullmatch(rf"({groups})\d*", word)]
-        others = [word for word in words if word not in nodes]
-        signs = nodes, get_close_matches("public", others, cutoff=0.8), ports.intersection(others)
-        return sum(map(bool, signs)) >= 2
+        if len(words) < 2:
+            return False
+        keys = [key.lower() for node in self.everybody for key in node.ports]
+        nodes = {word for word in words if re.fullmatch(rf"({groups})\d*", word)}
+        public = {word for word in words if _resembles(word, ["public"])}
+        ports = {word for word in words if _resembles(word, keys)}
+        in_place = words[0] in nodes, words[1] in public, words[-1] in ports
+        parts = [part for part in (nodes, public, ports) if part]
+        has_other_words = bool(set(words).difference(*parts))
+        return sum(in_place) >= 2 or (len(parts) >= 2 and not has_other_words)
+
+
+def _resembles(word: str, others: Sequence[str]) -> bool:
+    return bool(get_close_matches(word, others, cutoff=0.8))

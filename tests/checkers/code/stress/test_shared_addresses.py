@@ -30,7 +30,8 @@ def test_all_nodes_get_the_address_that_a_node_announces(views):
 
 
 MISSPELT = """n1.pubic.http n1.public.htp n9.public.http m1.public.http N1.public.http n1.public n1.
-n1.http.public public.n1.http n1.port.http n1..http n1:http n1-http db.pubic.htp n1.public.http.x"""
+n1.http.public public.n1.http n1.port.http n1..http n1:http n1-http db.pubic.htp n1.public.http.x
+db.shared.http public.n1.htp"""
 
 
 @pytest.mark.parametrize("name", [*MISSPELT.split(), " n1.http "])
@@ -42,6 +43,13 @@ def test_a_misspelt_placeholder_is_refused(views, name):
 def test_other_braces_stay_text(views):
     text = '{} {"n1": 1} {n1: http} {n1,n2} ${n1.a.b} {a.b.c} {db.pool.size} {{ node }} {n:02d} {3}'
     assert views[0].arguments([text]) == [text]
+
+
+@pytest.mark.parametrize(
+    "text", ["{db.http.timeout}", "{self.db.http}", "{http.vars.db}", "{site.http.public.url}"]
+)
+def test_a_name_of_another_program_may_have_a_kind_of_node_and_a_port_in_it(views, text):
+    assert views[0].fill(text) == text
 
 
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="Redis is not installed")
