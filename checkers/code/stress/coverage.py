@@ -9,10 +9,10 @@ from pathlib import Path
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from .clients import CallTally, ClientPool
-from .cluster import ProcessCluster
+from .cluster import ProcessCluster, TcpCluster
 from .links.network import UNKNOWN
 from .nemesis import InjectedFault
-from .schedule import CLIENTS
+from .schedule import CLIENTS, OF_MESSAGES
 from .target import StressTarget
 
 _BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate", "steered")
@@ -65,6 +65,16 @@ def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -
         found.append(f"no datagram passed a link to or from these UDP ports: {sockets}")
     kind = OmissionKind.BYPASSED_LINK if cluster.target.connect else OmissionKind.UNUSED_LINK
     return [kind.of("; ".join(found))] if found else []
+
+
+def untried_datagram_faults(
+    cluster: ProcessCluster, injected: Sequence[InjectedFault]
+) -> list[Omission]:
+    """The faults of single datagrams that a run with other faults has lacked, if nodes use UDP."""
+    uses_udp = isinstance(cluster, TcpCluster) and cluster.network.datagrams.has_linked_nodes
+    tried = fault_tallies(injected)
+    untried = ", ".join(kind for kind in OF_MESSAGES if kind not in tried)
+    return [OmissionKind.DATAGRAM_FAULTS.of(untried)] if uses_udp and tried and untried else []
 
 
 def unused_guides(target: StressTarget, injected: Sequence[InjectedFault]) -> list[Omission]:

@@ -409,6 +409,7 @@ class _StressRun:
         if not found.nothing:
             found.gaps += coverage.rare_operations(found.calls, *found.window)
             found.gaps += coverage.unused_guides(self._target, found.injected)
+            found.gaps += coverage.untried_datagram_faults(self._cluster, found.injected)
             found.gaps += coverage.harmless_faults(self._target, found.injected)
         if found.is_wrong and self._suspicion and self._target.connect:
             found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._suspicion))

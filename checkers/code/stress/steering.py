@@ -82,7 +82,7 @@ class ProcessSteering:
         before = self._network.passed.copy()
         yield from self._await_success()
         yield from self._wait(0.5)
-        traffic = self._network.passed - before
+        traffic = self._network.passed.copy() - before  # Another thread may add a link meanwhile.
         names = self._random.sample(self._names, len(self._names))
         if self._random.random() < 0.7:
             names.sort(key=lambda name: -sum(traffic[link] for link in self._links if name in link))

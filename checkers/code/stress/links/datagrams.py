@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections import OrderedDict
+from collections import Counter, OrderedDict
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 
 from ..calls import HOST
+from ..schedule import CLIENTS
 from .network import UNKNOWN, FaultyNetwork, Route
 
 _LARGEST = 1 << 16
@@ -33,6 +34,9 @@ class DatagramRelay:
         self._return_routes = OrderedDict[Route, None]()  # the one that has been idle longest first
         self._node_ports: set[int] = set()
         self._under_way: set[asyncio.Task[None]] = set()
+        self._deaths = Counter[str]()
+        self.has_linked_nodes = False
+        """True once a node has sent a datagram to another."""
         self.ports: set[int] = set()
         """The ports from which and to which datagrams were sent."""
 
@@ -43,8 +47,9 @@ class DatagramRelay:
         self._node_ports.add(route.port)
         self._add(route, inlet)
 
-    def drain(self) -> None:
-        """Read all that waits in the sockets."""
+    def bury(self, node: str) -> None:
+        """Lose all that a silenced node, which is dead now, has left in sockets and held links."""
+        self._deaths[node] += 1
         for route, inlet in [*self._sockets.items()]:
             self._receive(route, inlet, _MOST_UNDER_WAY)
 
@@ -90,7 +95,12 @@ class DatagramRelay:
         if route.node == UNKNOWN:  # The socket that this answers is closed.
             return
         link = back.node, route.node
+        if CLIENTS not in link and back.node != route.node:
+            self.has_linked_nodes = True
+        deaths = self._deaths[back.node]
         await network.wait_while(link, network.is_held)
+        if self._deaths[back.node] > deaths:  # An aimed crash comes before the sending.
+            return
         waited = 0.0
         for delay in sorted(network.arrivals(link)):
             await asyncio.sleep(delay - waited)

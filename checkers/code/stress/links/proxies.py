@@ -81,7 +81,7 @@ class FaultProxyNetwork(FaultyNetwork):
         """Drop all that a silenced node, which is dead now, has left in the proxies."""
         for route, listener in [*self._ports.items()]:
             self._accept(listener, *route)
-        self.datagrams.drain()
+        self.datagrams.bury(node)
         await self.reset(node)
         self.down.add(node)
 

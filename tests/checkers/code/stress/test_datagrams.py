@@ -115,6 +115,18 @@ def test_a_held_datagram_waits(pair):
     assert pair.far.recv(9) == b"a"
 
 
+def test_a_held_datagram_dies_with_its_sender(pair):
+    network = pair.network
+    network.run(network.hold(frozenset([THERE])))
+    pair.near.sendto(b"held", pair.there)
+    wait_for(lambda: network.waiting[THERE])
+    network.run(network.silence("n1"))
+    network.run(network.revive("n1"))
+    network.run(network.hold(frozenset()))
+    pair.near.sendto(b"new", pair.there)
+    assert pair.far.recv(9) == b"new"
+
+
 @pytest.mark.parametrize("owner", ["n1", UNKNOWN])
 def test_nothing_gets_past_a_cut_or_out_of_a_dying_node(pair, owner):
     pair.owners[pair.near.getsockname()[1]] = owner
@@ -187,6 +199,7 @@ def test_a_store_works_through_its_links(primary):
     assert not troubles(found)
     assert [injected.struck for injected in found.injected] == [True, True]
     assert OmissionKind.BYPASSED_LINK not in {gap.kind for gap in found.gaps}
+    assert OmissionKind.DATAGRAM_FAULTS.of("slow, duplicate") in found.gaps
 
 
 @pytest.mark.usefixtures("quorate")
