@@ -167,7 +167,7 @@ def run_of_nodes(trace: Trace, hosts: Sequence[str], why: Explanation | None) ->
     found = events_of(trace)
     rows = list(_steps(trace, trace.labels, found, [None] * len(found), ()))
     if why is not None:
-        rows[-1] = replace(rows[-1], why=(why,))
+        rows[-1] = replace(rows[-1], why=(_only_text(why),))
     return CounterexampleView(
         property=trace.meta.property,
         kind=trace.meta.property_kind,
@@ -227,7 +227,13 @@ def _explained(
             explain(claim.name, trace, at, instance) for claim in false if claim.kind in EXPLAINED
         )
         changes = tuple(marked_first(row.changes, last)) if at else row.changes
-        yield replace(row, changes=changes, why=tuple(filter(None, found)))
+        why = tuple(_only_text(reason) for reason in found if reason)
+        yield replace(row, changes=changes, why=why)
+
+
+def _only_text(reason: Explanation) -> Explanation:
+    """Drop the values of the spec's classes, which the process that shows a row may not know."""
+    return replace(reason, parts=())
 
 
 def _is_map(value: Value) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 import time
 from pathlib import Path
 
@@ -406,6 +407,19 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
     assert "1 earlier promise now fails</h2>" in page
     assert "#door/earlier/1" in Page(page).values("href")
     assert "door/earlier/1" in Page(page).values("id")
+
+
+def test_the_reason_of_a_failure_may_have_values_of_the_users_classes(quorate):
+    typed = [
+        ("Node]", "Client]"),
+        ("client: Node", "client: Client"),
+        ("clients: Nodes", "clients: Nodes[Client]"),
+        ("class Base", "class Client(Node): ...\n\nclass Base"),
+        claim("all(a == b for a in self.holders for b in self.holders)"),
+    ]
+    (promise,) = reviewed(typed, [BUG, ("a == b", "True")]).promises
+    assert promise.old.why[0] == "false for client1, client2 because"
+    assert "door" not in sys.modules
 
 
 def test_a_shallow_clone_is_told_to_fetch(quorate, monkeypatch):
