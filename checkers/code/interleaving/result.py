@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
-from ....harness.event_loop.schedule import Schedule, crashing_functions, duration
+from ....harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason
 from ....support.earlier_arguments import convert_texts, earlier_arguments
 from ....support.errors import UsageError
@@ -214,7 +214,8 @@ class Interleaving:
         names = crashing_functions(self.failure.schedule.faults)
         kills = ", ".join(f"kill={name}" for name in names)
         text = "this needs a loss of power; if only the process can die, write"
-        return f"{text} {kills} instead of crash=" if names else ""
+        replaced = f"crash= and {ZEROS}" if ZEROS in self.failure.schedule.faults else "crash="
+        return f"{text} {kills} instead of {replaced}" if names else ""
 
     def details(self) -> Iterator[str]:
         """The rest of a message, or the tasks that wait."""

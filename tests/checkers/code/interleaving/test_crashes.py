@@ -230,6 +230,7 @@ def test_the_result_tells_of_zeros_or_that_they_were_not_tried():
     ]
     found = searched(program, faults=["crash=call", "zeros"])
     assert "which leaves 8 zero bytes at the end" in str(found)
+    assert found.advice.endswith("write kill=call instead of crash= and zeros")
     saved = SavedSchedule.of(json.loads(json.dumps(found.saved.document())))
     assert interleave(program, saved=saved).failure.told == found.failure.told
     with pytest.raises(UsageError, match="add crash=FUNCTION"):
