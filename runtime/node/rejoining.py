@@ -66,7 +66,7 @@ class RejoiningService(NodeService):
                 return await step()
             except NotYetError as reason:
                 self.node.absence = f"{self.node.name} waits to rejoin: {reason}"
-                self.node.warn(self.node.absence)
+                self.node.warn(f"waits to rejoin: {reason}")
             await asyncio.sleep(min(self.node.config.timeout / 2, 1))
 
 
