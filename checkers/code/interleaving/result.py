@@ -213,7 +213,7 @@ class Interleaving:
             return ""
         names = crashing_functions(self.failure.schedule.faults)
         kills = ", ".join(f"kill={name}" for name in names)
-        text = "this needs a loss of power; if only the process can die, write"
+        text = "this run needs a loss of power; if only the process can die, write"
         replaced = f"crash= and {ZEROS}" if ZEROS in self.failure.schedule.faults else "crash="
         return f"{text} {kills} instead of {replaced}" if names else ""
 

@@ -49,6 +49,7 @@ from ....support.system import usable_cores
 from .alarm import BLOCKING, BLOCKS, SPINS
 from .alternation import AlternatingSearch
 from .coverage import ThreadCoverage
+from .global_state import GlobalState
 from .result import Interleaving, SavedSchedule
 from .running import Observation, Program, ScheduledRun, run
 from .shrinking import shrunk
@@ -214,6 +215,8 @@ class _ScheduleSearch:
     patience: float = math.inf
     isolated: bool = False
     """True if each run needs a new process."""
+    changes_globals: bool = False
+    """True if a run leaves global state behind. Each order of the threads then needs a process."""
 
     def __post_init__(self) -> None:
         self.limit = min(self.time_limit, 120)
@@ -413,29 +416,41 @@ class _ScheduleSearch:
             self.tally.coverage = None
         return self._ended()
 
+    def _can_enumerate(self) -> bool:
+        shape = self.first.shape
+        is_threaded = self.preemptive and bool(shape.points or self.first.threads)
+        return is_threaded and not (shape.durations or self.plain.faults)
+
     def _enumerated(self) -> ScheduledRun | None:
         """Go through the orders of the threads, if they are all that varies. Return a failure."""
-        shape = self.first.shape
-        is_threaded = self.preemptive and (shape.points or self.first.threads)
-        if not is_threaded or shape.durations or self.plain.faults or self.deadline.is_over:
+        if not self._can_enumerate() or self.deadline.is_over:
             return None
         share = 0.5 if self.preemptions is None else 1
         deadline = Deadline(self.deadline.remaining * share)
-        work = partial(self._enumerate, deadline, (self.most - 1) * share)
+        is_isolated = self.isolated or self.changes_globals
+        work = partial(self._enumerate, deadline, (self.most - 1) * share, is_isolated=is_isolated)
         try:
-            tally = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
-        except (ProcessDied, LimitReached):
+            tally = work() if is_isolated else self._apart(work, deadline.remaining + self.limit)
+        except ProcessDied as error:
+            text = "were lost while the orders of the threads were tried"
+            self.tally.omissions[OmissionKind.ESCAPED_RUNS.of(text, _lost(error).text)] += 1
+            return None
+        except LimitReached:
             return None
         self.tally.add(tally)
         self.most -= tally.runs
         covered = self.tally.coverage = tally.coverage
         if covered is not None and covered.is_exhausted and not covered.sampled:
             self.most = 0
+        if tally.failed:
+            self.isolated = is_isolated
         return tally.failed
 
-    def _enumerate(self, deadline: Deadline, most: float) -> _ScheduleBatchResult:
+    def _enumerate(
+        self, deadline: Deadline, most: float, *, is_isolated: bool
+    ) -> _ScheduleBatchResult:
         def apart(work: Callable[[], T]) -> T:
-            return self._apart(work, self.limit) if self.isolated else work()
+            return self._apart(work, self.limit) if is_isolated else work()
 
         def is_early() -> bool:
             return tally.runs < most / 2 and deadline.elapsed < deadline.remaining
@@ -473,11 +488,14 @@ class _ScheduleSearch:
     def _try_reuse(self) -> None:
         """See if a process can make several runs: a second plain one must be like the first."""
 
-        def second() -> ScheduledRun:
-            return [self._run(DelayChooser(self.plain)) for _ in range(2)][-1]
+        def second() -> tuple[ScheduledRun, bool]:
+            state = GlobalState(self.program) if self._can_enumerate() else None
+            self._run(DelayChooser(self.plain))
+            has_changed = state is not None and state.has_changed()
+            return self._run(DelayChooser(self.plain)), has_changed
 
         try:
-            again = self._apart(second, 2 * self.limit)
+            again, self.changes_globals = self._apart(second, 2 * self.limit)
         except (ProcessDied, LimitReached):
             again = ScheduledRun(self.plain)
         self.isolated = again.course != self.first.course

@@ -31,7 +31,6 @@ from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
 from ....harness.event_loop.servers.faults import ServerUse
 
 _BREAKS = 3  # of connections to servers in a run, by each kind of fault
-_SINGLE_KILLS = 200
 _RANDOM_KILLS = 40
 _CRASHES = 4  # in a run, after which none comes within a turn
 
@@ -238,7 +237,7 @@ class _SingleKill(DelayChooser):
 
 def kills(plain: Schedule, shape: BaselineRunSize, budget: float) -> Iterator[DelayChooser]:
     """Choosers whose crashes keep the power: one for each operation, and then random ones."""
-    for operations in range(min(shape.operations, _SINGLE_KILLS)):
+    for operations in range(shape.operations):
         yield _SingleKill(plain, operations)
     for number in range(_RANDOM_KILLS):
         chooser = strategy(replace(plain, seed=plain.seed + number), shape, budget)

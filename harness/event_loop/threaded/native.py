@@ -19,7 +19,7 @@ from typing import Any
 from ...user_errors import is_foreign
 from ..frames import calling_frames, is_tools_frame, module_of
 from ..scheduler import here
-from .switching import is_servers_library
+from .switching import is_servers_library, point_after_yield
 from .threads import ThreadScheduler, local
 
 __tracebackhide__ = True  # for pytest
@@ -103,6 +103,8 @@ def call_profiler(outer: Any) -> Callable[[FrameType, str, Any], None]:
 def _profile(frame: FrameType, event: str, function: Any) -> None:
     if event in ("call", "return"):
         return
+    if local.after_yield and event == "c_return":
+        point_after_yield(frame)
     owner = function.__self__
     kind = type(owner)
     if kind is ModuleType:

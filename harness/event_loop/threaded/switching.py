@@ -219,6 +219,7 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
     threads = local.threads
     libraries = threads.libraries
     is_main = local.thread is None
+    local.after_yield = ()
 
     def points(code: CodeType) -> frozenset[int | None]:
         service = threads.service
@@ -233,6 +234,7 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
             return of_program(frame, inner) if id(code) in _REWRITING else inner
         if threads.alive and not threads.is_importing:
             libraries.note(frame, is_main=is_main)
+        point_after_yield(frame)
         return of_program(frame, inner) if libraries.has_points(frame) else inner
 
     def of_program(frame: FrameType, inner: Any) -> Any:
@@ -247,7 +249,10 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
                 _ = inner and inner(frame, event, arg)  # it is told of both stretches
                 point()
             elif event == "return" and is_within and back and _goes_on(back.f_code, back.f_lasti):
-                point()  # as in `self.count = self.read() + 1`
+                if threads.profiler and _is_yielding(frame):
+                    local.after_yield = frame.f_code, back.f_code
+                else:
+                    point()  # as in `self.count = self.read() + 1`
             _ = inner and inner(frame, event, arg)
             return traced
 
@@ -255,6 +260,23 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
 
     setattr(entered, LAYS_POINTS, True)
     return entered
+
+
+def point_after_yield(frame: FrameType) -> None:
+    """The point of a `yield`, once its generator goes on or its caller has the value.
+
+    While Python reports a `yield`, the generator counts as suspended, but is still on the stack.
+    Another thread that used it then would crash the interpreter.
+    """
+    if frame.f_code in local.after_yield:
+        local.after_yield = ()
+        point()
+
+
+def _is_yielding(frame: FrameType) -> bool:
+    code = frame.f_code
+    instruction = dis.opname[code.co_code[frame.f_lasti]]
+    return bool(code.co_flags & inspect.CO_GENERATOR) and instruction in ("YIELD_VALUE", "RESUME")
 
 
 @cache

@@ -72,6 +72,8 @@ _IMPORTS = vars(sys.modules["_frozen_importlib"])["_module_locks"]
 class _CurrentThread(threading.local):
     threads: ThreadScheduler
     thread: ScheduledThread | None = None
+    after_yield: tuple[object, ...] = ()
+    """The code of a generator that has yielded, and of its caller, until they have had a point."""
 
 
 local = _CurrentThread()

@@ -29,7 +29,7 @@ from .classes import (
     native_base,
 )
 from .operands import EMPTY
-from .steps import Irreducible
+from .steps import FINALIZER, Irreducible
 
 _WITHOUT_EFFECT = {id, callable, isinstance, issubclass, globals, _thread.get_ident, sys.exc_info}
 _DISTURBING = {sys.settrace, sys.setprofile, gc.collect, gc.enable, sys.getrefcount}
@@ -68,6 +68,8 @@ def call_unpacking(log: AccessLog, *operands: Any) -> None:
 def call(log: AccessLog, function: Any, *arguments: Any) -> None:
     """A call. The values of keywords follow the other arguments."""
     kind = type(function)
+    if _sets_native_finalizer(function, arguments):
+        raise Irreducible(FINALIZER)
     if kind is types.FunctionType:
         if function.__kwdefaults__:
             log.read(function.__kwdefaults__)
@@ -93,6 +95,13 @@ def call(log: AccessLog, function: Any, *arguments: Any) -> None:
         log.opaque()
 
 
+def _sets_native_finalizer(function: Any, arguments: tuple[Any, ...]) -> bool:
+    """True if it gives a weak reference a callback of whose call the interpreter will not tell."""
+    is_weak = function is weakref.ref or function is weakref.proxy
+    reported = types.FunctionType, types.MethodType, types.NoneType
+    return is_weak and any(type(callback) not in reported for callback in arguments[1:])
+
+
 def _is_pools_reference(function: Any, arguments: tuple[Any, ...]) -> bool:
     """True if it makes or calls a weak reference to a pool, whose end would run a finalizer."""
     if function is weakref.ref and arguments:
@@ -104,6 +113,8 @@ def _construct(log: AccessLog, cls: type, arguments: tuple[Any, ...]) -> None:
     base = native_base(cls)
     if issubclass(cls, BaseExceptionGroup):
         log.opaque()
+    if base is partial and arguments and type(arguments[0]) is partial:
+        log.read(arguments[0].keywords)  # They are copied.
     if base in (object, BaseException, super, partial) or (cls is type and len(arguments) == 1):
         return
     if cls in (list, tuple) and arguments:

@@ -98,6 +98,8 @@ def _hides_native_call(method: Any) -> bool:
         return _hides_native_call(method.func)
     if kind in NATIVE_METHODS:
         return method.__objclass__ not in ATOMS and method is not object.__hash__
+    if type(class_attribute(kind, "__get__")) is types.FunctionType:
+        return True  # It may return any function.
     return kind is not types.FunctionType and (callable(method) or kind is property)
 
 

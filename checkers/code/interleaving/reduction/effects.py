@@ -93,6 +93,8 @@ def inspect(log: AccessLog, *values: Any) -> None:
 
 def _inspected_parts(log: AccessLog, value: Any) -> list[Any]:
     base = native_base(type(value))
+    if base is object and "keys" in (attributes_of(value) or ()):
+        log.opaque()  # `dict` calls it, and it may be native.
     if base in INERT or _is_pure(value, base):
         return []
     if base is types.GeneratorType:
@@ -127,8 +129,10 @@ def change(log: AccessLog, collection: object) -> None:
     log.write(collection)
 
 
-def resume(log: AccessLog, generator: object) -> None:
+def resume(log: AccessLog, generator: Any) -> None:
     """The next turn of a generator. It stands for its local variables."""
+    if not generator.gi_running and generator.gi_yieldfrom is not None:
+        iterate(log, generator.gi_yieldfrom)  # `close` and `throw` reach it without an instruction.
     log.write(generator)
     log.work.generators.append(log.identity(generator))
 
@@ -209,6 +213,7 @@ def part_at(log: AccessLog, collection: Any, key: Any) -> Identity:
 
 def contains(log: AccessLog, key: object, collection: object) -> None:
     """`key in collection`."""
+    log.work.uses_results = True
     if native_base(type(collection)) in MAPPINGS:
         log.read(collection, part_at(log, collection, key))
     else:

@@ -13,13 +13,12 @@ from .events import InterpreterEvents
 from .frames import Call, RecordedThread, function_of
 from .operands import slots_of, value_at
 from .roles import TRANSPARENT, Role
-from .steps import WHOLE, Irreducible
+from .steps import FINALIZER, WHOLE, Irreducible
 from .summaries import Summaries
 
 UNREPORTED = "the interpreter has not reported all that it ran"
 _MOST_INSTRUCTIONS = 100_000
 _POOLS = "concurrent.futures.thread"
-_FINALIZER = "it has a finalizer, which runs in whichever thread drops an object last"
 
 
 class CallFollower:
@@ -120,7 +119,7 @@ class CallFollower:
         if function.is_generator and not function.has_handlers:
             return
         if function.is_foreign or (function.role is Role.FOLLOWED and self._threads.alive):
-            raise Irreducible(_FINALIZER)
+            raise Irreducible(FINALIZER)
 
     def _enter(self, thread: RecordedThread, frame: FrameType) -> None:
         function = function_of(frame)
@@ -140,7 +139,9 @@ class CallFollower:
         call = Call(frame, slots_of(frame), function, role, self._turn)
         may_finalize = role is Role.FOLLOWED or function.code.co_qualname == "finalize.__call__"
         if may_finalize and self._has_threads and call.is_finalizer(caller):
-            raise Irreducible(_FINALIZER)
+            raise Irreducible(FINALIZER)
+        if function.delegates and not (caller and caller.work.generators):
+            self._log.opaque()  # It may have been dropped, which has closed the inner one.
         self._log.work = call.work
         if role is Role.FOLLOWED:
             self.events.follow(frame)

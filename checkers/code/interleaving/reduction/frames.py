@@ -31,6 +31,7 @@ class Function:
         self.role = role_of(code, module)
         self.is_foreign = is_foreign(code.co_filename)
         self.is_generator = bool(code.co_flags & inspect.CO_GENERATOR)
+        self.delegates = self.is_generator and dis.opmap["SEND"] in code.co_code[::2]
         self.has_handlers = dis.opmap["PUSH_EXC_INFO"] in code.co_code[::2]
 
     @cached_property

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 ThreadPath = tuple[int, ...]
 """Names a thread alike in every run: `(1, 0)` is the first child of the main thread's second."""
+FINALIZER = "it has a finalizer, which runs in whichever thread drops an object last"
 
 
 class Irreducible(Exception):

@@ -16,7 +16,8 @@ import pytest
 
 from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.result import SavedSchedule
-from quorate.harness.event_loop.schedule import ScheduleDecision
+from quorate.checkers.code.interleaving.strategies import BaselineRunSize, kills
+from quorate.harness.event_loop.schedule import Schedule, ScheduleDecision
 from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.runtime.storage.sqlite import SqliteLog
 from quorate.support.errors import UsageError
@@ -245,6 +246,12 @@ def test_a_failure_names_kill_only_if_a_kill_does_not_cause_one(mistake, needs_p
         assert found.failure
         assert ("kill=count_up" in str(found)) is needs_power
         assert ("loss of power" in found.document()["advice"]) is needs_power
+
+
+def test_a_kill_is_tried_at_the_last_operation_of_a_long_run():
+    shape = BaselineRunSize(0, 0, 0, (), 0)._replace(operations=300)
+    last = list(kills(Schedule(), shape, 1))[299]
+    assert [number for number in range(300) if last.operation("", "host")] == [299]
 
 
 def test_a_crash_of_an_earlier_release_strikes_at_the_same_point():
