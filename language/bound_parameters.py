@@ -18,8 +18,9 @@ from .inference.variables import written_attributes
 class BoundNames(NamedTuple):
     """The names that a spec reads in a `within`, and in a `between` or an `at_most`.
 
-    Those `in_counts` end a `range`, or are what a `require` wants something to stay below.
-    `fixed` are the comparisons in a `within` that end at a number or a constant of a module.
+    Those `in_counts` end a `range`, or are what a `require` or a constraint wants something to stay
+    below. `fixed` are the comparisons in a `within` or a constraint that end at a number or a
+    constant of a module.
     """
 
     in_guards: frozenset[str]
@@ -95,7 +96,7 @@ def lists_combinations(spec: type) -> bool:
 
 
 def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
-    for node in (node for call in _calls(nodes, "within") for node in ast.walk(call)):
+    for node in _conditions(nodes, "within"):
         match node:
             case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, end]) if (
                 isinstance(end, ast.Constant) or getattr(end, "id", "").isupper()
@@ -105,10 +106,19 @@ def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
 
 def _upper_ends(nodes: list[ast.AST]) -> Iterator[ast.AST]:
     yield from (part for call in _calls(nodes, "range") for part in call.args[:2][-1:])
-    for node in (node for call in _calls(nodes, "require") for node in ast.walk(call)):
+    for node in _conditions(nodes, "require"):
         match node:
             case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, ast.Attribute() as end]):
                 yield end
+
+
+def _conditions(nodes: list[ast.AST], guard: str) -> Iterator[ast.AST]:
+    """All syntax in the calls of a guard, and in the constraints."""
+    for call in _calls(nodes, guard):
+        yield from ast.walk(call)
+    for node in nodes:
+        if isinstance(node, ast.FunctionDef) and "constraint" in _names(node.decorator_list):
+            yield from ast.walk(node)
 
 
 def _syntax(spec: type) -> Iterator[ast.AST]:

@@ -42,7 +42,8 @@ def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -
     own = (limit for name, limit in limits.items() if "." not in name)
     return (
         f"{growing}, end the steps that change them with `within({' and '.join(own)})`, or return"
-        " that condition from a @constraint. A bug may lie beyond it, so raise it as far as you can"
+        " that condition from a @constraint. A bug may lie beyond it, so raise it as far as you"
+        " can. `quorate review` raises it too, if you write a parameter in place of the numbers"
     )
 
 

@@ -81,7 +81,7 @@ class ReviewedModel:
     6. `is_explained` says if the model gives a reason why a kind of mutant at a place is harmless.
     7. `known_violations` has for a claim the parameters with which it is expected to fail without
        any flaw. `limits` has by parameter and claim the reason not to go beyond the instances.
-    8. `fixed_bounds` are the conditions of a `within` that no parameter can widen.
+    8. `fixed_bounds` are the conditions of a `within` or a constraint that no parameter can widen.
     9. `unwound` gives the instance to check instead, if a failing step goes on into a `finally`.
     """
 

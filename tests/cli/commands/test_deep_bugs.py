@@ -132,6 +132,27 @@ def test_a_declared_range_that_is_too_narrow_for_larger_sizes_is_no_alarm(quorat
     assert "runs past an error" in ran.json["random_runs"][0]["why"]
 
 
+def constrained(bound: str) -> str:
+    text = WRONG.replace('within(self.version[s] < self.max_version, "more versions")', "")
+    return f"""{text.replace("max_version", "last")}
+    @constraint
+    def small(self) -> bool:
+        return all(version <= {bound} for version in self.version.values())
+"""
+
+
+def test_a_review_raises_the_bound_of_a_constraint(quorate) -> None:
+    ran = reviewed(quorate, constrained("self.last"))
+    (finding,) = (finding for finding in ran.json["findings"] if finding["kind"] == "larger")
+    assert finding["change"].startswith("last=")
+
+
+def test_a_review_names_the_number_in_a_constraint(quorate) -> None:
+    ran = reviewed(quorate, constrained("2"))
+    assert ran.status == 0
+    assert "version <= 2" in ran.out
+
+
 def test_sizes_that_an_assumption_ties_are_raised_together() -> None:
     own = {"nodes": 3, "max_faults": 1}
 
