@@ -31,6 +31,7 @@ CALLS = {
     "woken for stop": lambda loop, future: (loop.stop(), loop._write_to_self()),
     "woken for timer": lambda loop, future: (loop.call_at(0, loop.stop), loop._write_to_self()),
 }
+USUAL_CALLS = ["result", "timer", "stop", "woken later", "woken for stop", "woken for timer"]
 
 
 def stopping_future(loop):
@@ -59,7 +60,7 @@ def really_hangs(call):
 
 
 @pytest.mark.parametrize("is_in_main", by_depth([False], [False, True]))
-@pytest.mark.parametrize("name", by_depth([*CALLS][:4], [*CALLS]))
+@pytest.mark.parametrize("name", by_depth(USUAL_CALLS, [*CALLS]))
 def test_a_call_hangs_as_on_a_real_loop(name, is_in_main):
     def program():
         def call():

@@ -82,6 +82,13 @@ def test_session_snapshots_allow_two_read_write_dependencies_in_a_row():
     assert {SESSION_SNAPSHOT, "serializable"} <= set(found.satisfied)
 
 
+def test_each_kind_of_cycle_through_a_session_is_shown():
+    text = "ax1 | ax2 | rx[2,1] | ry[1] | ay1 | az1 | rz[] | rz[1]"
+    found = check_history(in_sessions(text, 0, 0, 1, 2, 2, 3, 3, 4), isolation=SESSION_SERIAL)
+    names = [anomaly.name for anomaly in found.anomalies]
+    assert names == ["G0-process", "G1c-process", "G-single-process"]
+
+
 def test_a_session_level_needs_processes():
     with pytest.raises(UsageError, match="needs processes"):
         check_history([{"value": [["w", 1, 1]], "start": 1, "end": 2}], isolation=SESSION_SERIAL)
