@@ -77,6 +77,9 @@ def build_ir(
         ),
     )
     loops = list(_waiting_loops(builder))
+    if followed:  # A supplied argument may have a node in any untyped field.
+        shape.resolver.capacities.mixed_sorts.update(sort.name for sort in made.sorts)
+    shape.resolver.capacities.learn_node_orders()
     builder.needs.learn(sink)
     builder.ledger.judge(sink)
     return with_abstract_claims(builder.stores.judged(made, loops))

@@ -146,6 +146,14 @@ class CapacityTable:
     used: set[Key] = field(default_factory=set, compare=False)
     # Strings that one expression builds. They are learnt together, which saves translations.
     related: set[frozenset[str]] = field(default_factory=set, compare=False)
+    # The sorts whose nodes may get into a union, and those with a variant in a compared union.
+    mixed_sorts: set[str] = field(default_factory=set, compare=False)
+    compared_sorts: set[str] = field(default_factory=set, compare=False)
+
+    def learn_node_orders(self) -> None:
+        """Order the nodes that a comparison of two mixed values may meet."""
+        for name in sorted(self.mixed_sorts & self.compared_sorts):
+            self.learn(NodeOrder(name))
 
     @property
     def stored(self) -> set[str]:

@@ -67,9 +67,15 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
     if is_string(kind):
         cls, kind = Text, resolver.resolve(str)
     elif isinstance(kind, NodeType):
-        cls = next(cls for cls, sort in resolver.sorts.items() if sort == kind.sort)
+        resolver.capacities.mixed_sorts.add(kind.sort.name)
+        return _node_variant(resolver, kind)
     else:
         return kind if isinstance(kind, RecordType) and kind.name not in STRUCTURAL else None
+    return _registered(resolver, cls, RecordType(cls.__name__, (("real", kind),), "plain"))
+
+
+def _node_variant(resolver: TypeTables, kind: NodeType) -> RecordType:
+    cls = next(cls for cls, sort in resolver.sorts.items() if sort == kind.sort)
     return _registered(resolver, cls, RecordType(cls.__name__, (("real", kind),), "plain"))
 
 
@@ -147,7 +153,8 @@ def numbers(resolver: TypeTables) -> Type:
 
 def untyped(resolver: TypeTables) -> Type:
     """The type of `Any`, and of an item of a bare `tuple` or of a `namedtuple`."""
-    kinds: list[Type] = [OptionType(INT), *map(NodeType, resolver.sorts.values())]
+    nodes = [_node_variant(resolver, NodeType(sort)) for sort in resolver.sorts.values()]
+    kinds: list[Type] = [OptionType(INT), *nodes]
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
     resolver.features.add(SpecFeature.ANY)
     further = sorted(payloads.known(resolver, (payloads.ANY,)))

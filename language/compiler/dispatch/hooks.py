@@ -11,7 +11,7 @@ from typing import Any, NoReturn, TypeVar
 from ...base.hooks import hook
 from ...ir.analysis.commutativity import LoopOrderAnalysis
 from ...ir.analysis.definedness import KnownFacts
-from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, SourceSpan, Stmt, Var
+from ...ir.nodes import Assign, Binder, Expr, Fold, For, Local, Op, SourceSpan, Stmt, Var
 from ...ir.types import RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
@@ -378,6 +378,11 @@ def name_iterator(body: Builder, source: ast.expr) -> None:
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
     """A loop over an endless iterator, or over a list that it appends to, as a `while`."""
     return None
+
+
+@hook("iterators")
+def fold_pairs(body: Builder, fold: Fold, node: ast.GeneratorExp, at: int) -> Expr | None:
+    """`any`, `all` or `sum` whose `for` at an index takes the pairs of a set; else None."""
 
 
 @hook("iterators", when=lambda body, node: body.called(node) is zip)

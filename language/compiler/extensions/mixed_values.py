@@ -16,6 +16,7 @@ from ...ir.types import (
     DictType,
     EnumType,
     IntType,
+    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -93,6 +94,8 @@ def entering(body: Builder, value: Expr, target: UnionType, node: ast.expr) -> E
         body.fail(Code.TYPE, "a mixed value cannot be a range", node, "write `tuple(range(...))`")
     admit(body, value.type, target, node)
     class_uses.boxed(body, value, node)
+    if isinstance(value.type, NodeType):
+        body.shape.resolver.capacities.mixed_sorts.add(value.type.sort.name)
     plain = union_annotations.underlying(body.shape.resolver, value.type)
     if plain is None or variant_for(target, value.type) or not variant_for(target, plain):
         return value
@@ -243,6 +246,11 @@ def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Exp
         result = construct.opened(side, variant)[0]
     for one in filter(is_variant, variants):
         if isinstance(content(one), EnumType | DictType) and not is_string(content(one)):
+            continue
+        if isinstance(kind := content(one), NodeType) and not kind.sort.ordered:
+            # An untyped field has this variant even if no node gets there. If one does, the spec
+            # is translated again with an order, which costs its symmetry.
+            body.shape.resolver.capacities.compared_sorts.add(kind.sort.name)
             continue
         (first, a), (second, b) = construct.opened(left, one), construct.opened(right, one)
         alike.append(construct.junction(Op.AND, [first, second]))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import itertools
 
 from ...base.diagnostics import Code
 from ...ir import dicts, types
@@ -87,7 +88,7 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
     start = body.expression(found["start"])
     if isinstance(start.type, types.SeqType):
         block = blocks.PureBlock(body, node)
-        rows = body.stream(found["iterable"])
+        rows = streams.rows(body, found["iterable"])
         if isinstance(rows.value.type, types.SetType | types.DictType):
             message = f"Python does not join a list and a {describe(rows.value.type)}"
             body.fail(Code.TYPE, message, node, "write `sorted(...)` of each")
@@ -122,7 +123,19 @@ def _search(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
         case [ast.GeneratorExp(_, [first, *_])]:
             if target := callees.generator_called(body, first.iter):
                 return hooks.search_generator(body, node, target, stop=stop)
-    return comprehensions.fold_bool(body, Fold.ANY if stop else Fold.ALL, _generator(body, node))
+    return _folded(body, Fold.ANY if stop else Fold.ALL, node)
+
+
+def _folded(body: Builder, fold: Fold, node: ast.Call) -> Expr:
+    """`any`, `all` or `sum` of one argument."""
+    generator = _generator(body, node)
+    for at, part in enumerate(generator.generators):
+        is_combined = body.is_call_of(part.iter, itertools.combinations)
+        if is_combined and (made := hooks.fold_pairs(body, fold, generator, at)):
+            return made
+    if fold is Fold.SUM:
+        return comprehensions.fold_int(body, fold, generator, None)
+    return comprehensions.fold_bool(body, fold, generator)
 
 
 @FUNCTIONS.entry(sum)
@@ -130,7 +143,7 @@ def _sum(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     if len(node.args) + len(node.keywords) == 2:
         return _sum_from(body, node)
     arguments.refuse_keywords(body, node)
-    return comprehensions.fold_int(body, Fold.SUM, _generator(body, node), None)
+    return _folded(body, Fold.SUM, node)
 
 
 @FUNCTIONS.entry(next)

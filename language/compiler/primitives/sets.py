@@ -55,7 +55,7 @@ def _combined(block: blocks.PureBlock, result: Expr, name: str, node: ast.Call) 
     body = block.body
     for given in node.args:
         if isinstance(given, ast.Starred) and name != "symmetric_difference":
-            sets = body.stream(given.value)
+            sets = streams.rows(body, given.value)
             if name == "intersection":
                 result = _common(block, result, sets)
                 continue

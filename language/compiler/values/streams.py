@@ -55,13 +55,20 @@ def stream(body: Builder, node: ast.expr, hint: Type | None = None) -> LazyItera
     """The elements of any iterable. A list comprehension is for a caller that takes them all."""
     block = blocks.PureBlock(body, node)
     if isinstance(node, ast.GeneratorExp | ast.ListComp):
-        with body.binders_of(node.generators) as binders:
-            value = body.expression_hinted(node.elt, hint)
-        ordering.require_fixed(body, value, node.elt)
-        return LazyIterable(binders, value)
+        made = rows(body, node, hint)
+        ordering.require_fixed(body, made.value, node.elt)
+        return made
     if isinstance(node, ast.Call) and (maker := _maker(body, node)):
         return maker(block, node)
     return over(block, body.source_of(node))
+
+
+def rows(body: Builder, node: ast.expr, hint: Type | None = None) -> LazyIterable:
+    """Like `stream`, for a caller that only runs over each element, which may thus be loose."""
+    if not isinstance(node, ast.GeneratorExp | ast.ListComp):
+        return stream(body, node, hint)
+    with body.binders_of(node.generators) as binders:
+        return LazyIterable(binders, body.expression_hinted(node.elt, hint))
 
 
 def evaluated(body: Builder, node: ast.expr) -> LazyIterable:

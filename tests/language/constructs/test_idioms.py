@@ -127,10 +127,10 @@ ORDERED = [
     "self.put(functools.reduce(lambda a, b: a + a * b, self.ss, 1))",
     "t = list(self.ss); self.put(int(all(x <= t[0] for x in t)))",
     "t = list(self.ss); self.put(int(all(x == t[0] for x in t[2:])))",
-    "self.put(sum(x < y for a, b in combinations(self.votes, 2) for x, y in zip(a, b)))",
 ]
 
 TRIED = [
+    "self.put(sum(x < y for a, b in combinations(self.votes, 2) for x, y in zip(a, b)))",
     SEARCH.format("{i, 1}", MARK + "; self.put(n)"),
     SEARCH.format("{i, 1}", "if len(seen) < 2: " + MARK),
     SEARCH.format("{i, 1}", "if n + 1 not in seen: " + MARK),

@@ -10,19 +10,22 @@ from dataclasses import replace
 from ....base.diagnostics import Code
 from ....declare.records import ORDERS, own_method
 from ....declare.strings import syntax_of
+from ....evaluation.traps import ORDER_MATTERS
 from ....ir.capacity import parts
 from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
 from ....ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
 from ....runtime.collections import Set
 from ....syntax import idioms
-from ...analysis import ordering
+from ....syntax.templates import BUILTIN, edited, written
+from ...analysis import aliases, ordering
 from ...analysis.effects import effects_of
 from ...core import construct
+from ...core.alias_facts import VIEW
 from ...core.builder import Builder
 from ...core.construct import size
 from ...core.context import LazyIterable
-from ...core.typing_rules import most_elements
-from ...dispatch import blocks
+from ...core.typing_rules import VIEWS, most_elements
+from ...dispatch import blocks, hooks
 from ...dispatch.tables import ITERATORS
 from ...values import arguments, streams
 
@@ -68,6 +71,68 @@ def _combinations(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     if not ignores_inner_order(body, node, items.type):
         ordering.require_fixed(body, items, given["iterable"], advice)
     return _arranged(block, items, body.int_expression(given["r"]), rising=True)
+
+
+@hooks.fold_pairs.register
+def fold_pairs(body: Builder, fold: Fold, node: ast.GeneratorExp, at: int) -> Expr | None:
+    """Fold over each pair of a set both ways round, and trap if the way decides the result."""
+    before = node.generators[:at]
+    part, *after = node.generators[at:]
+    with body.binders_of(before):
+        items = _paired_set(body, part.iter)
+    if items is None:
+        return None
+    pairs = written("permutations(S, 2)", part.iter, S=items)
+    BUILTIN.set(pairs.func, itertools.permutations)
+    each = ast.comprehension(written("_a, _b = ()", part.iter).targets[0], pairs, [], 0)
+
+    def rest(pair: str) -> ast.expr:
+        single = ast.comprehension(part.target, written(f"[{pair}]", part.iter), part.ifs, 0)
+        generator = edited(node, generators=[single, *after])
+        made: ast.expr = written(f"{fold.value}(G)", node, G=generator)
+        return made
+
+    def over_pairs(outer: Fold, term: str) -> Expr:
+        value = written(term, node, AB=rest("(_a, _b)"), BA=rest("(_b, _a)"))
+        generator = edited(node, elt=value, generators=[*before, each])
+        return body.expression(written(f"{outer.value}(G)", node, G=generator))
+
+    block = blocks.PureBlock(body, node)
+    result = block.let(over_pairs(fold, "AB"))
+    if fold is Fold.SUM:
+        if not isinstance(result.type, IntType):
+            return None
+        block.require(over_pairs(Fold.ALL, "AB == BA"), ORDER_MATTERS)
+        return block.done(body.binary(ast.FloorDiv(), result, construct.integer(2), node))
+    # A search that stops needs a pair which stops it both ways round.
+    if fold is Fold.ALL:
+        certain = [result, over_pairs(Fold.ANY, "not (AB or BA)")]
+    else:
+        certain = [construct.negation(result), over_pairs(Fold.ANY, "AB and BA")]
+    block.require(construct.junction(Op.OR, certain), ORDER_MATTERS)
+    return block.done(result)
+
+
+def _paired_set(body: Builder, node: ast.expr) -> ast.expr | None:
+    """The built-in set in `combinations(s, 2)`, if the order within a pair may show.
+
+    A dict or a list does not count: a spec may rely on its order, which CPython keeps.
+    """
+    assert isinstance(node, ast.Call)
+    given = arguments.given(body, node, "iterable", "r")
+    match source := given["iterable"]:
+        case ast.Call(_, [inner], []) if body.called(source) in (list, tuple):
+            source = inner
+    if body.is_lazy(source) or _length(body.int_expression(given["r"])) != 2:
+        return None
+    if not ordering.is_loose(body.unit, body.source_of(source)):
+        return None
+    items = body.expression(source)
+    if not isinstance(items.type, SetType):
+        return None
+    method = getattr(getattr(source, "func", None), "attr", "")
+    is_view = method in VIEWS or VIEW in aliases.facts_of(body.unit, items)
+    return None if is_view or ignores_inner_order(body, node, items.type) else source
 
 
 @ITERATORS.entry(itertools.permutations)
