@@ -8,6 +8,7 @@ from pathlib import Path
 from ...checkers.result import PYTHON, SWARM, CheckResult
 from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
+from ...support.limits import Deadline
 from ..catalog.expectations import unmet_counts
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
@@ -36,6 +37,7 @@ def run(
     limits = replace(limits, at_random=engine == SWARM)
     make = {EXPLORE: runnable, SWARM: runnable, PYTHON: under_python}.get(engine, build)
     instance = instance or make(model, settings.parameters, settings.flaws)
+    deadline = Deadline(limits.time_limit)
     instance, result = decided_with_coroutines(
         engine, model, instance, settings, limits, quiet=quiet
     )
@@ -47,7 +49,7 @@ def run(
     if (entry := settings.entry) and _may_have_other_counts(entry, settings, result):
         from .follow_ups.counts import recounted
 
-        result = recounted(result, entry, instance, settings, limits)
+        result = recounted(result, entry, instance, settings, limits, deadline)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
     return finished(
         model,

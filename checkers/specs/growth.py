@@ -37,8 +37,10 @@ def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -
     A search that is under way gives none, since it may yet find a bug beyond them.
     """
     growing = f"still growing: {', '.join(sorted(names))}; unless the spec limits that"
-    if not limits:
+    if limits is None:
         return f"{growing}, this search does not end. If you stop it, Quorate proposes a bound"
+    if not limits:
+        return f"{growing}, add a `within` that is high enough for your saved counterexamples"
     own = (limit for name, limit in limits.items() if "." not in name)
     return (
         f"{growing}, end the steps that change them with `within({' and '.join(own)})`, or return"

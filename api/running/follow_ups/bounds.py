@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -19,25 +17,36 @@ from ..saving import saved_of
 
 _SECONDS = 3.0
 _AFTER_INTERRUPT = 1.0
+_MOST_BYTES = 2**23  # of a trace, since the deadline is looked at only between traces
 
 
 def with_safe_bounds(
     result: CheckResult, model: Model, instance: Instance, trace_dir: Path
 ) -> CheckResult:
     """Propose no bound for what has one, and none that a saved counterexample exceeds."""
-    deadline = Deadline(_AFTER_INTERRUPT if result.interrupted else _SECONDS)
-    parts = unbounded(result.growth, machine_of(instance), deadline)
-    if parts:
-        parts = admitting(parts, list(_saved_states(model, trace_dir)))
+    seconds = _AFTER_INTERRUPT if result.interrupted else _SECONDS
+    parts = unbounded(result.growth, machine_of(instance), Deadline(seconds))
+    deadline = Deadline(seconds)
+    for path in saved_of(model, trace_dir) if parts else ():
+        if deadline.is_over or _is_too_large(path):
+            # Any bound might hide a counterexample that was not read.
+            growing = tuple(sorted(limits_of(parts)))
+            return replace(result, growth=(), growing=growing, growth_limits={})
+        if states := _saved_states(model, path):
+            parts = admitting(parts, states)
     limits = limits_of(parts)
     return replace(result, growth=parts, growing=tuple(sorted(limits)), growth_limits=limits)
 
 
-def _saved_states(model: Model, trace_dir: Path) -> Iterator[dict[str, object]]:
-    for path in saved_of(model, trace_dir):
-        from ..replay import load  # It brings the harness along.
+def _is_too_large(path: Path) -> bool:
+    return path.is_file() and path.stat().st_size > _MOST_BYTES
 
-        # A trace of an earlier version of the spec may not fit any more.
-        with contextlib.suppress(UsageError, SpecErrors, LimitReached):
-            trace = load(path, model).trace
-            yield from (dict(zip(trace.variables, state, strict=True)) for state in trace.states)
+
+def _saved_states(model: Model, path: Path) -> list[dict[str, object]]:
+    from ..replay import load  # It brings the harness along.
+
+    try:
+        trace = load(path, model).trace
+    except (UsageError, SpecErrors, LimitReached):
+        return []  # A trace of an earlier version of the spec may not fit any more.
+    return [dict(zip(trace.variables, state, strict=True)) for state in trace.states]

@@ -34,9 +34,12 @@ def recounted(
     instance: Instance,
     settings: CheckSettings,
     limits: CheckLimits,
+    deadline: Deadline,
 ) -> CheckResult:
-    """The result with a note, if a search with other reductions has the entry's counts."""
-    deadline = Deadline(limits.time_limit)
+    """The result with a note, if a search with other reductions has the entry's counts.
+
+    `deadline` is that of the whole check, so these searches get the time that the first has left.
+    """
     most = limits.max_states if entry.distinct is None else entry.distinct + 1
     for ordered, skips, told in _other_searches(result, instance.ir, settings):
         if deadline.is_over:

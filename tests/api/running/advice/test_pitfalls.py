@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.running.follow_ups import bounds
+from quorate.support.limits import Deadline
 from quorate.tests.depth import when_deep
 
 from .test_advice_followed import write
@@ -74,6 +76,15 @@ def test_a_count_from_a_search_without_symmetry_passes(quorate, distinct, status
         assert (ran.status, "without the symmetry of servers" in ran.out) == (status, is_noted), ran
 
 
+def test_a_recount_gets_only_the_time_that_is_left(quorate, monkeypatch):
+    monkeypatch.setattr("quorate.api.running.check.Deadline", lambda _: Deadline(60, spent=60))
+    module = Path(write(VERSIONS)).stem
+    Path("manifest.toml").write_text(MANIFEST.format(module=module, distinct=22))
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    ran = quorate("ci", "--no-cache")
+    assert (ran.status, "without the symmetry" in ran.out) == (1, False), ran
+
+
 def test_two_plain_sets_of_nodes_are_named_with_the_typed_form(quorate):
     body = """
     workers: Nodes = parameter(2)
@@ -137,7 +148,7 @@ def test_no_bound_is_proposed_for_what_has_one(quorate, engine, guard, growing):
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, engine):
+def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, monkeypatch, engine):
     spec = write("""
     late: bool = flaw("the clock may not pass 19")
     clock: int = 0
@@ -155,6 +166,11 @@ def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, engine):
     assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 7"}
     assert quorate("check", spec, "--engine", engine, "--flaw", "late").status == 1
     assert quorate(*command).json["growth_limits"] == {"clock": "self.clock < 21"}
+    for limit in ("_SECONDS", "_MOST_BYTES"):
+        with monkeypatch.context() as patch:
+            patch.setattr(bounds, limit, 0)
+            unread = quorate(*command).json
+        assert (unread["growing"], unread["growth_limits"]) == (["clock"], {})
 
 
 @pytest.mark.parametrize("ceiling", ["self.most - 498", *when_deep("2")])
