@@ -150,10 +150,15 @@ class ReferenceSemantics:
             rules = [rule for name, rule in machine.rules.actions.items() if name not in limited]
             for step in machine.steps(snapshot, rules):
                 calls.setdefault(_call(step.label), (step.label, [], []))[2].append(step)
+            failing = {step.label.action for step in found if isinstance(step.target, Trap)}
             told = []
             for label, theirs, own in calls.values():
                 # CPython has no steps yet of a limited action, or with a string that it builds.
                 again = partial(machine.labelled, snapshot, label)
+                if not theirs and label.action in failing and _traps(own):
+                    # Where all arguments fail, each side has picked its own to stand for them.
+                    self._held(self._evaluator.taken(state, label), own, again)
+                    continue
                 told += theirs if _limited(theirs) else self._held(theirs, own or again(), again)
             return told
 

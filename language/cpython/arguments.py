@@ -200,6 +200,7 @@ class ArgumentEnumerator:
 
     def _late(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
         """The values that a late guard gives a parameter without bounds; none without one."""
+        empty: Options = []
         for at, free in left.items():
             if free.size < math.inf:
                 continue
@@ -209,8 +210,10 @@ class ArgumentEnumerator:
             found = late_values(self._rule.function, name, known, is_int=is_int)
             if found is not None:
                 self.late.add(name)
-                return [(at, self._fitting(free, [(thawing, found)]))]
-        return []
+                if values := self._fitting(free, [(thawing, found)]):
+                    return [(at, values)]
+                empty = [(at, [])]  # The step may still fail for the values of another parameter.
+        return empty
 
     def _read(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
         """The values that the text of a guard gives a parameter; none if there is no such guard."""

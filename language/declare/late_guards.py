@@ -13,7 +13,7 @@ import copy
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, is_dataclass, replace
-from itertools import dropwhile
+from itertools import dropwhile, takewhile
 from types import FunctionType, UnionType
 from typing import Any, NamedTuple
 
@@ -117,11 +117,11 @@ class _Frame:
 
 
 class _Addition(NamedTuple):
-    """A value that is added to a variable. A reply comes after a look into the parameter."""
+    """A value that is added to a variable. `facts` are tests that are true at that place."""
 
     variable: str
     value: ast.expr
-    is_reply: bool
+    facts: tuple[ast.expr, ...]
 
 
 @dataclass
@@ -162,6 +162,7 @@ class _GuardSearch:
         self._reads_parameter = False  # on every way to this place
         self._is_compared = False  # as in `m in self.dropped`, which names further values
         self._follows_assertion = False
+        self._facts: tuple[ast.expr, ...] = ()
         self._is_late = False
         self._leading_locals: set[str] = set()
         self._leading_variables: set[str] = set()
@@ -261,10 +262,14 @@ class _GuardSearch:
         has_read = self._reads_parameter
         ends = []
         reads = []
+        facts = self._facts
         for arm in arms:
             frame.values = dict(before)
+            if isinstance(statement, ast.If) and arm is statement.body:
+                self._facts += tuple(conjuncts(self._resolved(frame, statement.test)))
             self._reads_parameter = has_read
             ends.append(self._block(frame, arm))
+            self._facts = facts
             reads.append(self._reads_parameter)
         self._reads_parameter = all(reads)
         frame.values = before
@@ -325,7 +330,7 @@ class _GuardSearch:
             self._effects.shrunk.add(variable)
         elif variable and method.attr in ("add", "append") and arguments:
             value = self._resolved(frame, arguments[0])
-            self._effects.added.append(_Addition(variable, value, self._reads_parameter))
+            self._effects.added.append(_Addition(variable, value, self._facts))
         else:
             self._store(frame, method.value)
             self._effects.changes_alias = True  # A method of a record may change its arguments.
@@ -439,6 +444,8 @@ class _GuardSearch:
                 self._is_late |= self._parameter in _names(test.comparators[-1])
                 return True
             self._scan(frame, conjunct, is_test=True)
+            if is_certain and not frame.depth:
+                self._facts += (self._resolved(frame, conjunct),)
             self._is_late = True
         return False
 
@@ -503,7 +510,7 @@ class _GuardSearch:
         if not added and not variables & effects.shrunk:
             return True
         is_plain = isinstance(test.ops[0], ast.In) and not is_local and self._is_mailbox(collection)
-        return is_plain and all(map(self._is_sent, added))
+        return is_plain and all(map(self._is_another, added))
 
     def _is_mailbox(self, node: ast.expr) -> bool:
         """True for a variable, or for an entry of it that parameters select."""
@@ -514,19 +521,35 @@ class _GuardSearch:
             return bool(keys) and keys <= set(self._arguments[1:]) and self._is_mailbox(node.value)
         return isinstance(node, ast.Attribute) and self._is_mailbox(node.value)
 
-    def _is_sent(self, addition: _Addition) -> bool:
-        """True if a value that the step adds is not the one that it goes on to take.
-
-        A step that has looked into its message has got it before it sends anything.
-        """
-        value = addition.value
-        if addition.is_reply or self._reads_parameter:
-            return not self._is_parameter(value)
-        names = self._step.__globals__
-        sent = names.get(ast.unparse(value.func)) if isinstance(value, ast.Call) else None
+    def _is_another(self, addition: _Addition) -> bool:
+        """True if a value that the step adds cannot be the one that it goes on to take."""
         taken = self._classes()
-        is_record = isinstance(sent, type) and is_dataclass(sent)
-        return is_record and bool(taken) and set(taken).isdisjoint(getattr(sent, "__mro__", ()))
+        for fact in addition.facts:
+            match fact:
+                case ast.Call(ast.Name("isinstance"), [subject, ast.Name(name)]):
+                    tested = self._step.__globals__.get(name)
+                    if self._is_parameter(subject) and isinstance(tested, type):
+                        taken = (tested,)
+        match addition.value:
+            case ast.Tuple(items):
+                parts = {f"[{index}]": item for index, item in enumerate(_unstarred(items))}
+            case ast.Call(ast.Name(name), arguments, keywords):
+                sent = self._step.__globals__.get(name)
+                parts = {f".{keyword.arg}": keyword.value for keyword in keywords}
+                if isinstance(sent, type) and is_dataclass(sent):
+                    if taken and set(taken).isdisjoint(sent.__mro__):
+                        return True
+                elif sent is not replace and not hasattr(sent, "_fields"):
+                    return False
+                pairs = zip(
+                    getattr(sent, "__match_args__", ()), _unstarred(arguments), strict=False
+                )
+                parts |= {f".{key}": argument for key, argument in pairs}
+            case _:
+                return False
+        return any(
+            _differs(self._parameter + key, part, addition.facts) for key, part in parts.items()
+        )
 
     def _takes_values(self) -> bool:
         """True if the parameter is a frozen record, which no other name can change."""
@@ -610,6 +633,24 @@ class _GuardSearch:
                 return "" if isinstance(member, property) else name
             node = node.value
         return ""
+
+
+def _unstarred(items: list[ast.expr]) -> Iterator[ast.expr]:
+    return takewhile(lambda item: not isinstance(item, ast.Starred), items)
+
+
+def _differs(own: str, value: ast.expr, facts: Sequence[ast.expr]) -> bool:
+    """True if a value cannot equal a field of the parameter, which has the text `own`."""
+    match value:
+        case ast.BinOp(left, ast.Add() | ast.Sub(), ast.Constant(int(step))):
+            return step != 0 and ast.unparse(left) == own
+        case ast.Constant(sent):
+            for fact in facts:
+                match fact:
+                    case ast.Compare(left, [ast.Eq()], [ast.Constant(taken)]):
+                        if ast.unparse(left) == own and taken != sent:
+                            return True
+    return False
 
 
 def _name(name: str) -> ast.expr:

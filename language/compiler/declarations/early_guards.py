@@ -12,6 +12,7 @@ from ...declare.members import DeclaredMethod
 from ...ir import types
 from ...ir.analysis.definedness import KnownFacts, defined
 from ...ir.analysis.guarded_parameters import drawn_from
+from ...ir.analysis.hidden_traps import HiddenTrapError, with_traps_ahead
 from ...ir.capacity import is_open
 from ...ir.nodes import Action, Require, Stmt
 from ...schema.shape import SpecSchema
@@ -66,6 +67,26 @@ def inserted(body: Builder, nodes: Sequence[ast.stmt], late: Sequence[LateGuard]
         _GUARD.set(statement, guard)
         made.insert(added + guard.leading, statement)
     return made
+
+
+def keeping_traps(body: Builder, action: Action, late: Sequence[LateGuard]) -> Action:
+    """The action with the failures that its early guards would hide in front of them."""
+    names = {guard.parameter for guard in late}
+    for depth, argument in enumerate(body.node.args.args[1:]):
+        if argument.arg not in names:
+            continue
+        positions = [
+            position
+            for position, statement in enumerate(action.body)
+            if isinstance(statement, Require) and statement.span == body.span(argument)
+        ]
+        if not positions:  # An earlier guard is never true.
+            continue
+        try:
+            action = with_traps_ahead(action, depth, positions[-1])
+        except HiddenTrapError:
+            body.fail(Code.SIZE, "the code ahead of the guard may fail for any value", argument)
+    return action
 
 
 @STATEMENTS.entry(_EarlyGuard)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
@@ -93,8 +94,9 @@ class UnitTranslator(PassManager):
             statements = [*literal_guards(body), *_step(body, late)]
             span = body.span(body.node)
             assert isinstance(method.mark.kind, Kind)
-            made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
-            return drawing_keys(made)
+            made = Action(method.name, method.mark.kind, parameters, tuple(statements), span)
+            made = early_guards.keeping_traps(body, made, late)
+            return drawing_keys(replace(made, body=_live(list(made.body))))
 
         made = self.attempt(build)
         if made is not None and self.is_partial:

@@ -5,6 +5,7 @@ The twin of each spec has the same text with bounded ints, so CPython tries ever
 
 import itertools
 import random
+import re
 from textwrap import indent
 
 import pytest
@@ -104,6 +105,8 @@ def twin(body, parameters="m: Ping"):
         ("self.turn = choose([m.src, 0])\nself.receive(m)", ""),
         ("require(m.src == 0)\nself.send(Ping(1, m.dst))\nself.receive(m)", ""),
         ("count = self.accept(m)", ""),
+        ("if m.dst < 1:\n self.send(Ping(m.src, dst=m.dst + 1))\nself.receive(m)", ""),
+        ("if m.dst == 1:\n self.send(Ping(m.src, 0))\nself.receive(m)", ""),
         ("if any(x.dst > m.dst for x in self.network):\n self.heard.sort()\nself.receive(m)", ""),
         ("self.network = {x for x in self.network if x.dst >= m.dst}\nself.receive(m)", ""),
         (READ + "take(self, m)", ""),
@@ -117,8 +120,6 @@ def twin(body, parameters="m: Ping"):
         ("self.receive(m)\nrequire(0 <= i < j < 2)\nself.turn = j", ", i: Int, j: Int"),
         ("self.receive(m)\nself.receive(other)", ", other: Ping"),
         ("self.receive(m)\nrequire(0 <= i < 2)\nself.turn = i", ", i: Int"),
-        ("x = self.heard[i]\nrequire(-1 < i <= 1)\nself.turn = i\nself.receive(m)", ", i: Int"),
-        ("require(i in range(2))\nrequire(self.heard[i] == m.src)\nself.receive(m)", ", i: Int"),
     ],
 )
 def test_both_engines_find_the_states_of_the_twin(body, parameters):
@@ -202,12 +203,104 @@ def test_code_that_needs_no_message_is_not_hidden_by_the_guard(ahead):
         "require(list(range(len(self.network)))[0] <= m.dst)",
     ],
 )
-def test_cpython_reports_an_exception_that_needs_no_message(tmp_path, monkeypatch, ahead):
+@pytest.mark.parametrize("confirm", ["all", "none"])
+def test_an_exception_that_needs_no_message_is_reported(tmp_path, monkeypatch, ahead, confirm):
     monkeypatch.chdir(tmp_path)
     body = ahead + "\nself.receive(m)"
     (tmp_path / "sharing.py").write_text(source(body))
-    found = api.check("sharing.py", parameters={"nodes": 1}, workers=1, confirm="all")
+    found = api.check("sharing.py", parameters={"nodes": 1}, workers=1, confirm=confirm)
     assert found.evidence.result.verdict.value == "error"
+
+
+FAILING = [
+    "2 // (len(self.network) + {spare})",
+    "self.heard[2 - {spare} - len(self.network)]",
+    "len(self.boxes[int(bool(self.network)) - 1 + {spare}])",
+]
+PLACES = [  # with True where the spec has to compile
+    ("require({} + 5 > m.dst)", True),
+    ("self.turn = 1\nx = {}", True),
+    ("if self.turn == 0:\n x = {}", True),
+    ("if self.turn == 1:\n x = {}", True),
+    ("if self.turn:\n x = m.src\ny = {}", True),
+    ("x = self.turn == 1 and m.src == 0\ny = {}", True),
+    ("x = self.turn == 0 and m.src == 0\ny = {}", True),
+    ("self.turn = 1\nrequire(self.network)\nx = {}", True),
+    ("x = m.src + {}", True),
+    ("require(m.dst > {} - 5)", True),
+    ("require({} in (m.dst, 0, 1, 2))", False),
+    ("x = Ping(dst={}, src=m.src)", False),
+    ("self.turn = 1\nif self.turn:\n x = {}", False),
+    ("for i in range(2):\n x = {}", False),
+    ("self.turn = choose([0, 1])\nx = {}", False),
+    ("self.network.discard(Ping(0, 1))\nx = {}", False),
+    ("x = any(p.src == m.src for p in self.network)\ny = {}", False),
+    ("self.heard[{} * 0] = 1", False),
+    ("if m in self.side.network:\n x = m.src + {}", False),
+]
+
+
+@pytest.mark.parametrize("spare", by_depth([0], [0, 1]))
+@pytest.mark.parametrize("failing", by_depth(FAILING[:1], FAILING))
+@pytest.mark.parametrize(("place", "compiles"), PLACES)
+def test_both_engines_agree_on_an_exception_in_an_empty_network(place, compiles, failing, spare):
+    text = source(place.format(failing.format(spare=spare)) + "\nself.receive(m)")
+    try:
+        instance = instance_of(text, 1)
+    except SpecErrors:
+        assert not compiles
+        return
+    assert not verify(instance.ir)
+    assert explore(instance).verdict is checked(text, 1).verdict
+
+
+@pytest.mark.parametrize(
+    "ahead",
+    [
+        "if m.dst == 0:\n self.send(Ping(0, 0))",
+        "self.send(Ping(m.dst, m.src))",
+        "self.send(Ping(m.src + 0, 1))",
+        "if m.dst == 0:\n self.turn = 1\nelse:\n self.send(Ping(1, 1))",
+        "if m.src == 0:\n require(m.dst == 0)\nself.send(Ping(1, 1))",
+    ],
+)
+def test_no_engine_leaves_out_a_message_that_the_step_sends_to_itself(ahead):
+    text = source(ahead + "\nself.receive(m)")
+    with pytest.raises(SpecErrors, match="no guard gives its values"):
+        instance_of(text, 1)
+    with pytest.raises(SpecErrors, match="too many values to try"):
+        checked(text, 1)
+
+
+@pytest.mark.parametrize(
+    ("ahead", "parameters"),
+    [
+        ("require(i in range(3))\nrequire(self.heard[i] == m.dst)", "m: Pong, i: Int"),
+        ("require(i in range(3))\nrequire(self.heard[i] == m.dst)", "i: Int, m: Pong"),
+        ("x = self.heard[i]\nrequire(0 <= i < 3)", "m: Pong, i: Int"),
+        ("require(self.heard[2 if i else 0] == m.dst)", "m: Pong, i: bool"),
+    ],
+)
+def test_a_failure_for_another_parameter_needs_no_message(tmp_path, monkeypatch, ahead, parameters):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "indexing.py").write_text(source(ahead + "\nself.receive(m)", parameters))
+    found = api.check("indexing.py", parameters={"nodes": 1}, workers=1, confirm="none")
+    (violation,) = found.evidence.result.violations
+    assert re.search(r"'i', (2|True)\)", repr(violation))
+
+
+@pytest.mark.parametrize(
+    "ahead",
+    [
+        "x = self.heard[i]\nrequire(-1 < i <= 1)\nself.turn = i",
+        "require(i in range(2))\nrequire(self.heard[i] == m.src)",
+    ],
+)
+def test_a_lookup_by_another_parameter_compiles_if_that_comes_first(ahead):
+    body = ahead + "\nself.receive(m)" + NOTE
+    verdict, states = twin(body, "m: Ping, i: Int")
+    assert outcome(checked(source(body, "m: Ping, i: Int"), 1)) == (verdict, states)
+    assert compiled_states(source(body, "i: Int, m: Ping")) == states
 
 
 def test_a_guard_that_may_fail_is_not_moved_before_its_condition():
