@@ -49,8 +49,8 @@ class BranchFlow:
         before = self._known[0]
         named = {found.name for found in self._body.names.values() if isinstance(found, Local)}
         linked = (local for local in named & before.keys() if UNLINKED not in before[local])
-        lost = {local for local in linked if facts.get(local) == before[local] | {UNLINKED}}
-        facts.update({local: before[local] for local in lost})
+        lost = {local for local in linked if before[local] | {UNLINKED} <= facts.get(local, set())}
+        facts.update({local: facts[local] - {UNLINKED} for local in lost})
         return lost
 
     def leave(self, ended: bool) -> None:

@@ -241,7 +241,8 @@ def contains(
         tagged = is_tagged(element) and is_positional(value.type)
         if tagged and join(value.type, element) == element:
             value = body.coerce(value, element, left)
-        if fits(value.type, element) and not is_subtype(value.type, element):
+        comparable = fits(value.type, element) or join(value.type, element) is not None
+        if comparable and not is_subtype(value.type, element):
             return _found(body, collection, value, left, node)
         value = body.coerce(value, element, left)
     if construct.is_node_domain(collection) and not construct.may_trap(value):

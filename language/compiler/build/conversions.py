@@ -81,7 +81,7 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
         body.fail(Code.TYPE, f"None is no {describe(target)}", node, advice)
     if not fits(expr.type, target):
         message = f"{describe(target)} is needed, this is {symbols.described(expr)}"
-        if isinstance(expr.type, UnionType) and none_checks.exceeds_hint(expr, target):
+        if isinstance(expr.type, UnionType) and fits(target, with_none(expr.type)):
             names = " | ".join(one.name for one in expr.type.variants if fits(one, target))
             advice = f"write `assert isinstance({ast.unparse(node)}, {names})` first"
             body.fail(Code.TYPE, message, node, advice)

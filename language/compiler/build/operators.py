@@ -18,7 +18,7 @@ from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import where
 from ..core.symbols import declines, described
-from ..core.typing_rules import BLANK_SET, join, with_none
+from ..core.typing_rules import BLANK_SET, join, with_none, without_none
 from ..dispatch import hooks, refusals, tables
 from ..dispatch.blocks import PureBlock
 from ..dispatch.tables import EXPRESSIONS
@@ -54,7 +54,8 @@ def binary_operator(body: Builder, node: ast.BinOp, expected: Type | None) -> Ex
         right = body.translate(node.right, left.type) if hinted else body.expression(node.right)
     match node.left, right.type:
         case ast.Call(ast.Attribute(whole, "keys")), SeqType():  # A view takes any iterable.
-            if isinstance(getattr(body.unit.translated.get(whole), "type", None), DictType):
+            viewed = body.unit.translated.get(whole)
+            if viewed and isinstance(without_none(viewed.type), DictType):
                 right = as_set(body, node.right)
     if isinstance(node.op, ast.Add):
         class_uses.joined(body, left, right, node)

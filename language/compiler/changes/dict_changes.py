@@ -19,19 +19,24 @@ from ..core.builder import Builder
 from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_blank_dict, is_counter
 from ..dispatch import hooks
 from ..dispatch.tables import DICT_CHANGES, Outcome, python_class
-from ..values import eager_operands, streams
+from ..values import eager_operands, none_checks, streams
 from ..values.dict_reads import as_dict
 
 _CHANGING = CHANGING & {*dir(Counter), *dir(OrderedDict)}
 
 
-def peek(body: Builder, node: ast.expr) -> Expr | None:
-    """A path that leads to a dict or a map; None for anything else. It uses up no names."""
+def peek(body: Builder, node: ast.expr, *, optional: bool = False) -> Expr | None:
+    """A path that leads to a dict or a map; None for anything else. It uses up no names.
+
+    With `optional`, the path may also hold None, on which the caller's use has to trap.
+    """
     if not isinstance(node, ast.Name | ast.Attribute | ast.Subscript):
         return None
     if not isinstance(body.meaning(node), Expr | None):
         return None
     found = body.peek(node)
+    if optional:
+        found = none_checks.present(body, found, node)
     return found if isinstance(found.type, DictType | MapType) else None
 
 
@@ -57,7 +62,7 @@ def statement(body: Builder, node: ast.stmt) -> list[Stmt] | None:
                 return _called(body, whole, call)
         case ast.Assign([ast.Name()], ast.Call(ast.Attribute(receiver, name), []) as view):
             changing = body.effects or position_of(receiver).root in _changed(body)
-            if name in VIEWS and changing and peek(body, receiver):
+            if name in VIEWS and changing and peek(body, receiver, optional=True):
                 advice = f"write `{'set' if name == 'keys' else 'list'}({ast.unparse(view)})`"
                 body.fail(Code.ALIAS, "a view follows later changes of its dict", view, advice)
     return None

@@ -32,7 +32,9 @@ def by_key(body: Builder, node: ast.For) -> ast.For:
             source, view = inner, name
     if not view and SpecFeature.DICTS not in body.shape.resolver.features:
         return node
-    whole = None if symbols.constant_named(body, source) else dict_changes.peek(body, source)
+    if symbols.constant_named(body, source):
+        return node
+    whole = dict_changes.peek(body, source, optional=True)
     return node if whole is None else hooks.dict_loop(body, node, whole, source, view, live)
 
 

@@ -90,7 +90,7 @@ def valued(
     if not isinstance(node.func, ast.Attribute) or node.func.attr not in CHANGING:
         return plain(body, node)
     constants.refuse_change(body, node.func.value)
-    at = path_aliases.followed(body, node.func.value)
+    at = path_aliases.followed(body, none_checks.with_named_keys(body, node.func.value))
     call = templates.edited(node, func=templates.edited(node.func, value=at))
     if isinstance(root := root_of(at), ast.IfExp):
         name = located(ast.Name(f"_{body.unit.fresh('taken')}_", ast.Store()), node)
@@ -129,6 +129,7 @@ def _through(
 ) -> list[Stmt]:
     """Make a change at the place that a path stands for, or at either of two."""
     constants.refuse_change(body, path)
+    path = none_checks.with_named_keys(body, path)
     first = none_checks.checked_path(body, path if itself else getattr(path, "value", path))
     given, path = path, path_aliases.followed(body, path)
     root = root_of(path)

@@ -179,6 +179,10 @@ class LoopMutationCheck:
         name = ast.unparse(node.func).rpartition(".")[2] if isinstance(node, ast.Call) else ""
         if not body.is_lazy(node):
             yield body.peek(node.value if isinstance(node, ast.Starred) else node)
+            match node:
+                case ast.Call(ast.Attribute(whole, view)) if view in VIEWS:
+                    if isinstance(body.meaning(whole), Expr | None):
+                        yield body.peek(whole)
         elif name in ("zip", "enumerate", "reversed", "iter", "pairwise", "chain") and not any(
             isinstance(one, ast.Starred) for one in getattr(node, "args", ())
         ):

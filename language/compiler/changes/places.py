@@ -138,7 +138,7 @@ def assign(body: Builder, where: nodes.Path, value: nodes.Expr, node: ast.expr) 
     stored = body.coerce(value, where.type, node, place_name(where))
     stays = sharing.stays(body, where, value, node)
     doubled = len(body.unit[sharing.CopyingAssignments].doubling)
-    at = changed(body, where, node, in_place=bool(where.steps))
+    at = changed(body, where, node, in_place=bool(where.steps), removes=dicts.is_absent(value))
     if not stays:
         sharing.note_store(body, at, where.type, value, node)
     else:
@@ -146,7 +146,9 @@ def assign(body: Builder, where: nodes.Path, value: nodes.Expr, node: ast.expr) 
     return nodes.Assign(where, stored, sharing.span_of_store(body, value, node, doubled))
 
 
-def changed(body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool) -> Position:
+def changed(
+    body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool, removes: bool = False
+) -> Position:
     """Note a change for flow typing and for locals that share collections. Returns its position."""
     kept = narrowing.kept_narrowing(body, where)
     forget_variable(body, where.var)
@@ -156,7 +158,9 @@ def changed(body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool) 
         at = (where.var, RESIZES) if in_place else (where.var,)
     sharing.note_changed(body, where, at, unsure=unsure and in_place)
     body.unit[AliasTable].changes.append((at, (*body.site, body.span(node))))
-    shallow = at is body.unit[AliasTable].writing and len(at) == len(where.steps) + 2
+    # The path of a removed entry goes one step beyond the dict that changes.
+    steps = where.steps[:-1] if removes else where.steps
+    shallow = at is body.unit[AliasTable].writing and len(at) == len(steps) + 2
     aliases.note_change(body.unit, at, body.span(node), shallow=shallow)
     sharing.check_change(body, at, node)
     return at

@@ -18,6 +18,7 @@ from ...syntax.forms import SET_FUNCTIONS
 from ..analysis import class_flow
 from ..analysis.class_flow import OWN, Origin
 from ..core.builder import Builder
+from ..core.typing_rules import without_none
 from . import class_uses
 from .class_uses import CollectionUses
 
@@ -62,7 +63,7 @@ def _origin(body: Builder, node: ast.expr) -> Origin:
         case ast.BinOp(left, _, right):
             return _operands(body, left, right)
         case ast.Call(ast.Attribute(whole, "keys" | "values" | "items" as view)):
-            if any(isinstance(one.type, DictType) for one in _operands(body, whole)):
+            if any(isinstance(without_none(one.type), DictType) for one in _operands(body, whole)):
                 body.unit[CollectionUses].has_views = True
                 return f"dict_{view}"
         case ast.Call(function):

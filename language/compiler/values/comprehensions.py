@@ -104,7 +104,7 @@ def _binder(body: Builder, generator: ast.comprehension) -> Binder:
     local = Local(element_type(source), name)
     binder = Binder(name, local.type, source)
     if pair:
-        _bind_view(body, target, pair[1], local)
+        binder = _bind_view(body, target, pair[1], binder)
     else:
         binder = _unpacking(body, target, local, binder)
     aliases.note_element(body.unit, name, local.type, source)
@@ -134,23 +134,24 @@ def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[
     """`m.values()` and `m.items()`: the keys to run over, the method and the map."""
     match generator.iter:
         case ast.Call(ast.Attribute(inner, method), []) if method in VIEWS:
-            base = None if symbols.constant_named(body, inner) else body.expression(inner)
+            base = (
+                None if symbols.constant_named(body, inner) else none_checks.iterable(body, inner)
+            )
             if base and isinstance(base.type, types.MapType | types.DictType):
                 return key_orders.keys(body, base, inner), (method, base)
     return None
 
 
-def _bind_view(body: Builder, target: ast.expr, view: tuple[str, Expr], key: Local) -> None:
+def _bind_view(body: Builder, target: ast.expr, view: tuple[str, Expr], binder: Binder) -> Binder:
     method, base = view
+    key = Local(binder.type, binder.name)
     value = dict_reads.value_at(base, key)
     match method, target:
         case "items", ast.Tuple(elts=[first, second]):
-            targets.bind(body, first, key)
-            targets.bind(body, second, value)
+            return _unpacking(body, second, value, _unpacking(body, first, key, binder))
         case "items", _:
-            targets.bind(body, target, construct.tuple_display([key, value]))
-        case _:
-            targets.bind(body, target, key if method == "keys" else value)
+            return _unpacking(body, target, construct.tuple_display([key, value]), binder)
+    return _unpacking(body, target, key if method == "keys" else value, binder)
 
 
 def fold_bool(body: Builder, fold: Fold, node: ast.GeneratorExp) -> Expr:

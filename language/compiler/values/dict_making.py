@@ -95,7 +95,7 @@ def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
         inner = None if some is None else with_none(body.expression(some).type)
     for position, (key, value) in enumerate(zip(node.keys, node.values, strict=True)):
         if key is None:
-            other = as_dict(body, body.expression(value), value)
+            other = as_dict(body, none_checks.iterable(body, value), value)
             other = dicts.copy(of_family(other, "dict"))
             result = merged(body, result, other, value) if position else other
         else:
@@ -210,7 +210,9 @@ def plain(body: Builder, value: Any, kind: DictType, node: ast.expr) -> Expr:
     return Apply(kind, Op.RECORD, args, span=body.span(node))
 
 
-def mapping(body: Builder, node: ast.expr, expected: Type | None) -> Expr | None:
+def mapping(
+    body: Builder, node: ast.expr, expected: Type | None, *, none_raises: bool = False
+) -> Expr | None:
     """An argument that is a dict or a map; None for any other collection."""
     lazy = isinstance(node, ast.Call) and getattr(node.func, "attr", "") in ("values", "items")
     if lazy or body.is_lazy(node):
@@ -218,6 +220,8 @@ def mapping(body: Builder, node: ast.expr, expected: Type | None) -> Expr | None
     found = narrowing.narrowed(body, node, body.translate(node, expected))
     if variant_for(getattr(found.type, "inner", found.type), dicts.blank("dict")):
         found = hooks.mixed_part(body, none_checks.present(body, found, node), dicts.blank("dict"))
+    if none_raises:
+        found = none_checks.present(body, found, node)
     if isinstance(found.type, OptionType):  # `Counter(None)` is empty, and `dict(None)` raises.
         none_checks.refuse(body, node)
     return as_dict(body, found, node) if isinstance(found.type, DictType | MapType) else None
@@ -233,7 +237,7 @@ def from_arguments(body: Builder, node: ast.Call, expected: Type | None) -> Expr
     if not node.args:
         return more
     (source,) = node.args
-    found = mapping(body, source, expected)
+    found = mapping(body, source, expected, none_raises=True)
     if found is None:
         whole = written("{_key: _value for _key, _value in S}", node, S=source)
         match source:

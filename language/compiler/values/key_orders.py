@@ -21,7 +21,7 @@ from ...syntax.templates import written
 from ..core.builder import Builder
 from ..core.context import OrderedKeys
 from ..dispatch import hooks
-from . import dict_reads
+from . import dict_reads, none_checks
 
 
 class DictOrderUses:
@@ -89,7 +89,7 @@ def view(body: Builder, node: ast.expr) -> Expr | None:
     match node:
         case ast.Call(ast.Attribute(whole, "keys" | "items"), [], []):
             known = isinstance(body.meaning(whole), Expr | None)
-            found = body.peek(whole) if known else None
+            found = none_checks.present(body, body.peek(whole), whole) if known else None
             if found and (dicts.is_ordered(found.type) or in_order(body, found, whole)):
                 return body.expression(written("[_x for _x in V]", node, V=node))
     return None

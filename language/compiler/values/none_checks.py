@@ -11,14 +11,13 @@ from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.capacity import parts
 from ...ir.nodes import UNTESTED, Apply, Const, Expr, Local, Op, Stmt
-from ...ir.unions import is_mixed
 from ...ir.walk import find
 from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.templates import edited
 from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.typing_rules import fits, without_none
+from ..core.typing_rules import fits, join, without_none
 from . import eager_operands
 
 
@@ -47,11 +46,9 @@ def operand(body: Builder, node: ast.expr) -> Expr:
 
 
 def iterable(body: Builder, node: ast.expr) -> Expr:
-    """Like `operand`, for a loop or a view. The checks of loops over dicts need a visible test."""
+    """Like `operand`, for a loop or a view. The keys of a map are known without reading it."""
     value = body.expression(node)
-    if isinstance(value.type, types.OptionType) and isinstance(
-        value.type.inner, types.DictType | types.MapType
-    ):
+    if isinstance(value.type, types.OptionType) and isinstance(value.type.inner, types.MapType):
         refuse(body, node)
     return present(body, value, node)
 
@@ -81,6 +78,21 @@ def checked_path(body: Builder, path: ast.expr) -> list[Stmt]:
         return out
     body.narrowed = {**body.narrowed, key: checked.type}
     return [*out, *eager_operands.evaluated(body, [checked])]
+
+
+def with_named_keys(body: Builder, path: ast.expr, *, needed: bool = False) -> ast.expr:
+    """A path with a name for each computed key on the way to an option, so it can be narrowed."""
+    if not isinstance(path, ast.Attribute | ast.Subscript) or scopes.key_of(path):
+        return path
+    if not _has_option(body, path) or isinstance(getattr(path, "slice", None), ast.Slice):
+        return path
+    if isinstance(path.ctx, ast.Load):
+        needed = needed or isinstance(body.peek(path).type, types.OptionType)
+    if (outer := with_named_keys(body, path.value, needed=needed)) is not path.value:
+        path = edited(path, value=outer)
+    if needed and isinstance(path, ast.Subscript) and scopes.key_of(path) is None:
+        return edited(path, slice=symbols.named(body, body.expression(path.slice), path.slice))
+    return path
 
 
 def before_effects(body: Builder, path: ast.expr, method: str = "") -> list[Stmt]:
@@ -173,11 +185,10 @@ def may_fit(source: types.Type, target: types.Type) -> bool:
 
 
 def exceeds_hint(value: Expr, hint: types.Type) -> bool:
-    """True if a value fits an annotation but for None, or for other variants of its union."""
-    kind = without_none(value.type)
-    if isinstance(kind, types.UnionType) and not is_mixed(kind):
-        return fits(hint, types.OptionType(kind)) or may_fit(kind, hint)
-    return not isinstance(value, Const) and may_fit(value.type, hint)
+    """True if a value fits a hint but for None, or for records of other classes."""
+    if isinstance(value, Const):
+        return False
+    return may_fit(value.type, hint) or join(value.type, hint) is not None
 
 
 def stored(body: Builder, value: Expr, target: types.Type, node: ast.expr, place: str) -> Expr:

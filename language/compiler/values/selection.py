@@ -29,6 +29,8 @@ from ..core.typing_rules import is_positional, without_none
 from ..dispatch import blocks, hooks
 from . import arguments, comprehensions, none_checks, slices, streams
 
+_COMPARED = "{} compares None"
+
 
 def _key(
     body: Builder, node: ast.expr | None, at: ast.expr, among: LazyIterable | None = None
@@ -74,6 +76,9 @@ def _item_key(body: Builder, source: ast.expr, item: Expr) -> Callable[[Expr], E
 
 def _less(block: blocks.PureBlock, left: Expr, right: Expr) -> Expr:
     body, node = block.body, block.node
+    if SpecFeature.SPECIAL not in body.shape.resolver.features:  # An own `__lt__` may accept None.
+        left = none_checks.present(body, left, node, _COMPARED)
+        right = none_checks.present(body, right, node, _COMPARED)
     if ordering.has_sets(left.type):
         message = "`<` of sets means subset, which does not put them in one order"
         body.fail(Code.ORDER, message, node, "give a key: `key=len`")
@@ -206,7 +211,12 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     if _has_no_first(body, elements):
         values = block.let(block.gathered(*elements))
         (binder, item), (rivals, rival) = block.each(values), block.each(values)
-        beaten = Comprehension(types.BOOL, Fold.ANY, (rivals,), beats(key(rival), key(item)))
+        rank = key(rival)
+        beaten: Expr = Comprehension(types.BOOL, Fold.ANY, (rivals,), beats(rank, key(item)))
+        if isinstance(rank.type, types.OptionType):  # A lone None is compared with nothing.
+            compared = construct.calculated(Op.LT, 1, block.let(block.count(elements.binders)))
+            block.local(block.gathered([rivals], rank))  # The key may fail all the same.
+            beaten = construct.junction(Op.AND, [compared, beaten])
         best = block.gathered([construct.where(binder, construct.negation(beaten))], item)
         found = _only(block, best, "max" if largest else "min", tried=_is_of_dict(elements))
     else:

@@ -14,24 +14,27 @@ from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_address, is_positional
 from ..dispatch import hooks
-from . import none_checks, tuples
+from . import eager_operands, none_checks, tuples
 
 Store = Callable[[Builder, ast.expr, Expr, ast.expr], list[Stmt]]
 _UNPACKED = "None is unpacked into {}"
 
 
-def bind(body: Builder, target: ast.expr, value: Expr, checks: list[Stmt] | None = None) -> None:
+def bind(body: Builder, target: ast.expr, value: Expr, checks: list[Stmt]) -> None:
     """Let the names of a target stand for the parts of a value that does not change.
 
-    With `checks`, which gets the traps for wrong lengths, it may have tuples of several shapes.
+    `checks` gets the traps for None and for wrong lengths.
     """
     if isinstance(target, ast.Name):
         body.names[target.id] = value
     elif isinstance(target, ast.Tuple | ast.List):
-        if checks is not None and is_mixed(getattr(value.type, "inner", value.type)):
+        if is_mixed(getattr(value.type, "inner", value.type)):
             value = as_sequence(body, none_checks.present(body, value, target, _UNPACKED))
+        if isinstance(value.type, OptionType):
+            value = none_checks.present(body, value, target, _UNPACKED)
+            checks += eager_operands.evaluated(body, [value])
         varying = is_tagged(value.type) or getattr(value.type, "spelled", "") == "tuple"
-        if checks is not None and varying:
+        if varying:
             pairs = list(_split_sequence(body, target, value, checks))
         else:
             pairs = _split(body, target, value)

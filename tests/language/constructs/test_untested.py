@@ -77,6 +77,7 @@ USES = [
     "self.table[self.n]",
     "self.table.get(self.n) + 1",
     "sum(self.some)",
+    "d = self.table if self.n else None; sum(d.values())",
     "int(1 in self.some)",
     "len(self.word.upper())",
     "ignore(self.n)",
@@ -137,7 +138,7 @@ def plainly(source: str, body: str) -> int | None:
     made = module.Generated()
     try:
         made.go()
-    except (TypeError, AttributeError, KeyError):
+    except (TypeError, AttributeError, LookupError, AssertionError):
         return None
     return made.out
 
@@ -168,7 +169,10 @@ def test_a_receiver_fails_before_a_guard_in_its_argument() -> None:
     [
         ("try: x = self.cut.pos + self.table[3]; except KeyError: x = 0; x", "cannot be caught"),
         ("for i, x in enumerate(self.some): self.some.pop(); 1", "changes what it runs over"),
-        ("d = self.table if self.n else None; sum(d.values())", "assert d is not None"),
+        (
+            "d = {n: 1 for n in self.nodes} if self.n else None; sum(d.values())",
+            "assert d is not None",
+        ),
         ("self.cut = self.op; 1", r"assert isinstance\(self.op, Cut\)"),
     ],
 )
