@@ -1,6 +1,7 @@
 """A spec, and for each diagnostic code an addition that has the error and one that corrects it."""
 
 HEAD = """\
+import itertools
 from typing import Annotated
 
 from quorate.language import *
@@ -119,13 +120,13 @@ EXAMPLES = {
         """\
     @action
     def cut(self, end: Annotated[int, between(0, 2)] | None) -> None:
-        self.count = sum([1, 2][:end])
+        self.count = len(list(itertools.permutations([1, 2], end)))
 """,
         """\
     @action
     def cut(self, end: Annotated[int, between(0, 2)] | None) -> None:
         require(end is not None)
-        self.count = sum([1, 2][:end])
+        self.count = len(list(itertools.permutations([1, 2], end)))
 """,
     ),
     "Q403": (
