@@ -13,6 +13,7 @@ from ...language import (
     action,
     between,
     each,
+    empty,
     parameter,
     require,
     within,
@@ -59,7 +60,7 @@ class RestoredNode(Spec):
 
     acknowledged: Length = 0  # history: the entries that clients were told of
     is_write_lost: bool = False  # history: a majority has taken a log that lacks one of them
-    witnesses: Set[Node] = Set()  # history: the peers that heard of a write which the copy lacks
+    witnesses: Set[Node] = empty()  # history: the peers that heard of a write which the copy lacks
     was_noticeable: bool = False  # history: the restored node has run together with one of them
     acted_unnoticed: bool = False  # history: it took part before that
     has_rejoined: bool = False  # history: it has come back
