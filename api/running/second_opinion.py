@@ -24,9 +24,11 @@ from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...checkers.specs.second_opinion.budgets import SHORT_SEARCH, budget
 from ...checkers.specs.second_opinion.direct_calls import unproved
 from ...language.base.diagnostics import Code, SpecErrors
+from ...language.evaluation.traps import PAIR_ORDER
 from ...language.instance import Instance
 from ...language.obstacles import obstacles_of
 from ...language.outline import SLOWER
+from ...language.values.labels import Trap
 from ...support.errors import UsageError
 from ...support.omissions import Omission, OmissionKind
 from ...traces.trace import Trace, stored
@@ -77,6 +79,12 @@ def decided(
         seconds=budget(limits.confirm),
     )
     return check.decided()
+
+
+def _doubtful_order(result: CheckResult) -> Trap | None:
+    """The trap at which compiled code has given up, if only CPython can try all orders there."""
+    traps = (violation.trap() for violation in result.violations)
+    return next((trap for trap in traps if trap and trap.subject == PAIR_ORDER), None)
 
 
 class _Search(NamedTuple):
@@ -185,6 +193,9 @@ class _CompiledCheck:
         if opinion.difference:
             return self._overruled(result, opinion)
         result = replace(result, second_opinion=opinion, shortest_runs=())
+        if self.engine in (EXPLORE, SWARM) and (trap := _doubtful_order(result)):
+            instance, own = self._plain_search(self.engine, self.limits)
+            return instance, replace(own, not_compiled=f"not compiled: {trap.message}; {SLOWER}")
         if self.engine in (EXPLORE, SWARM) and result.at_capacity and self.seconds:
             return self._beyond_capacity(result)
         return self.instance, result

@@ -55,6 +55,9 @@ ORDER_MATTERS, TOO_MANY_ORDERS = "the order of a loop", "the number of orders"
 MOST_ORDERED, MOST_ORDERS = 7, 5040
 """The most elements that a loop is tried with in every order, and the number of their orders."""
 
+PAIR_ORDER = "the order of a pair"
+"""The label of a check on each pair of a set, which may fail although all its orders agree."""
+
 AHEAD = f"a generator in {HIDDEN}"
 """The label of a trap in a generator whose caller may stop before it."""
 
@@ -90,11 +93,14 @@ ENDLESS = "an endless iterator"
 NO_NUMBER = "an argument out of range"
 LIMITS = (
     *(NO_NUMBER, ENDLESS, ARGUMENTS, OTHER_TYPE, NO_METHOD, OVERFLOW, NEGATIVE),
-    *(HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS, INFINITE),
+    *(HIDDEN, ORDER_MATTERS, PAIR_ORDER, TOO_MANY_ORDERS, INFINITE),
     *(TIE + word for word in (*_TIES, "min", "max")),
 )
 """The subjects of the traps at the limits of the engines, which CPython does not have."""
+_OF_ORDERS = HIDDEN, ORDER_MATTERS, PAIR_ORDER, TOO_MANY_ORDERS
 _EXPLAINED = {
+    PAIR_ORDER: "the result may depend on the order of a set; take the pairs with "
+    "`permutations(...)`, or those of `sorted(...)`",
     ORDER_MATTERS: "the result depends on the order of a set or dict; "
     "run over `sorted(...)`, or take any element with `choose(...)`",
     TOO_MANY_ORDERS: f"the order of a set or dict may matter, and over {MOST_ORDERS:,} orders "
@@ -125,7 +131,7 @@ def unsafe_store(trap: Trap) -> str:
 
 def is_about_order(subject: str) -> bool:
     """True for the subject of a trap that CPython may avoid by its one order of a set."""
-    return subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or subject.startswith(TIE)
+    return subject in _OF_ORDERS or subject.startswith(TIE)
 
 
 def may_overflow(expr: Expr) -> bool:

@@ -7,7 +7,7 @@ import pytest
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
-from quorate.language.evaluation.traps import ORDER_MATTERS
+from quorate.language.evaluation.traps import ORDER_MATTERS, PAIR_ORDER
 from quorate.language.ir.nodes import Apply
 from quorate.language.ir.walk import find
 from quorate.tests.generated.plain_lists import HEAD, assert_twin_agrees, first_steps
@@ -171,7 +171,7 @@ def test_a_variation_that_shows_the_order_of_a_set_is_refused(body: str) -> None
 
 @pytest.mark.parametrize("body", TRIED)
 def test_a_variation_that_may_show_the_order_is_checked_at_run_time(body: str) -> None:
-    assert any(one.label == ORDER_MATTERS for one in find(spec(body).ir, Apply))
+    assert any(one.label in (ORDER_MATTERS, PAIR_ORDER) for one in find(spec(body).ir, Apply))
 
 
 @pytest.mark.parametrize("body", LAZY)

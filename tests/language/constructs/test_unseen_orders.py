@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from quorate import api
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language import SpecErrors
@@ -54,6 +55,32 @@ def test_an_expression_ends_as_all_its_orders_do(body: str) -> None:
 def test_an_order_that_is_kept_or_belongs_to_a_dict_is_refused(body: str) -> None:
     with pytest.raises(SpecErrors, match=r"Q20[34]"):
         translated([body])
+
+
+RING = """
+from itertools import combinations
+from quorate.language import *
+
+class Ring(Spec):
+    members: set[int] = {0, 1, 2}
+
+    @action
+    def stay(self) -> None:
+        require(STEP)
+
+    @invariant
+    def linked(self) -> bool:
+        return CLAIM
+"""
+
+
+@pytest.mark.parametrize(("place", "other"), [("STEP", "CLAIM"), ("CLAIM", "STEP")])
+@pytest.mark.parametrize(("test", "outcome"), [("(a + 1) % 3 == b", "holds"), ("a < b", "error")])
+def test_cpython_decides_if_the_order_of_a_pair_shows(tmp_path, place, other, test, outcome):
+    spec = tmp_path / "ring.py"
+    search = f"any({test} for a, b in combinations(self.members, 2))"
+    spec.write_text(RING.replace(place, search).replace(other, "True"))
+    assert api.check(str(spec), trace_dir=tmp_path).outcome == outcome
 
 
 CELLS = """

@@ -125,7 +125,8 @@ class ViolationReporter:
             return
         level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
         path = self._path(finding.before, level)
-        self.verdicts.add(assertions.failure(self.witness.property_trap(path)[0]))
+        trace, cause, _ = self.witness.property_trap(path)
+        self.verdicts.add(replace(assertions.failure(trace), cause=cause))
 
     def _path(self, state: Words, level: int) -> list[Words]:
         """A shortest run of representatives to a state."""

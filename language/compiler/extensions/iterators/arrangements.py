@@ -10,7 +10,7 @@ from dataclasses import replace
 from ....base.diagnostics import Code
 from ....declare.records import ORDERS, own_method
 from ....declare.strings import syntax_of
-from ....evaluation.traps import ORDER_MATTERS
+from ....evaluation.traps import PAIR_ORDER
 from ....ir.capacity import parts
 from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
 from ....ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
@@ -102,14 +102,14 @@ def fold_pairs(body: Builder, fold: Fold, node: ast.GeneratorExp, at: int) -> Ex
     if fold is Fold.SUM:
         if not isinstance(result.type, IntType):
             return None
-        block.require(over_pairs(Fold.ALL, "AB == BA"), ORDER_MATTERS)
+        block.require(over_pairs(Fold.ALL, "AB == BA"), PAIR_ORDER)
         return block.done(body.binary(ast.FloorDiv(), result, construct.integer(2), node))
     # A search that stops needs a pair which stops it both ways round.
     if fold is Fold.ALL:
         certain = [result, over_pairs(Fold.ANY, "not (AB or BA)")]
     else:
         certain = [construct.negation(result), over_pairs(Fold.ANY, "AB and BA")]
-    block.require(construct.junction(Op.OR, certain), ORDER_MATTERS)
+    block.require(construct.junction(Op.OR, certain), PAIR_ORDER)
     return block.done(result)
 
 
