@@ -21,6 +21,8 @@ class ThreadCoverage:
     sampled: tuple[str, ...]
     libraries: tuple[str, ...] = ()
     unsearched: tuple[str, ...] = ()
+    shares_process: bool = False
+    """True if some of the runs have started from what earlier ones had left in memory."""
 
     @property
     def is_complete(self) -> bool:
@@ -42,6 +44,8 @@ class ThreadCoverage:
         if self.unsearched:
             left_out.append(f"inside {', '.join(map(self._rest_of, self.unsearched))} (--library)")
         rest = f"; {' and '.join(self.sampled)} were only sampled" if self.sampled else ""
+        if self.shares_process:
+            rest += "; runs shared a process, so state that outlives a run may hide a race"
         return f"{claim}, but not {', nor '.join(left_out)}{rest}"
 
     def _rest_of(self, package: str) -> str:

@@ -313,5 +313,6 @@ class Interleaving:
             "faults": dict(self.faults),
             "preemptions": self.coverage and self.coverage.preemptions,
             "complete": bool(self.coverage and self.coverage.is_complete),
+            "shared_process": bool(self.coverage and self.coverage.shares_process),
             "notes": list(self.notes),
         }

@@ -91,7 +91,7 @@ class ScheduledRun:
     libraries: frozenset[str] = frozenset()
     """The libraries that have run while there were several threads."""
     untried: tuple[Omission, ...] = ()
-    """The other things that its crashes could not do to files and to SQLite."""
+    """The other things that its crashes could not do, and the points that it has skipped."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -319,6 +319,9 @@ def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
         yield from loop.databases.doubts(power_loss=power_loss)
     if power_loss and loop.files.has_written and ZEROS not in faults:
         yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
+    if line := loop.threads.real_locks.skipped_at:
+        text = f"threads do not change at native calls while a real lock may be held ({line})"
+        yield OmissionKind.THREAD_SWITCHES.of(text)
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:

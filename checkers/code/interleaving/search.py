@@ -43,13 +43,12 @@ from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
-from ....support.processes import ProcessDied, ProcessPool
+from ....support.processes import ForkedWorker, ProcessDied, ProcessPool
 from ....support.stalls import OVERTIME, WorkerStalled
 from ....support.system import usable_cores
 from .alarm import BLOCKING, BLOCKS, SPINS
-from .alternation import AlternatingSearch
+from .alternation import AlternatingSearch, Trial
 from .coverage import ThreadCoverage
-from .global_state import GlobalState
 from .result import Interleaving, SavedSchedule
 from .running import Observation, Program, ScheduledRun, run
 from .shrinking import shrunk
@@ -215,8 +214,6 @@ class _ScheduleSearch:
     patience: float = math.inf
     isolated: bool = False
     """True if each run needs a new process."""
-    changes_globals: bool = False
-    """True if a run leaves global state behind. Each order of the threads then needs a process."""
 
     def __post_init__(self) -> None:
         self.limit = min(self.time_limit, 120)
@@ -409,8 +406,11 @@ class _ScheduleSearch:
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
+            was_isolated = self.isolated
             if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
+            if failed.schedule.stepwise and self.isolated and not was_isolated:
+                continue  # What earlier runs had left may have misled only the shrinking.
             start = failed.schedule.seed - self.plain.seed + 1
             failed = None
             self.tally.coverage = None
@@ -427,10 +427,10 @@ class _ScheduleSearch:
             return None
         share = 0.5 if self.preemptions is None else 1
         deadline = Deadline(self.deadline.remaining * share)
-        is_isolated = self.isolated or self.changes_globals
-        work = partial(self._enumerate, deadline, (self.most - 1) * share, is_isolated=is_isolated)
+        pool = ProcessPool(reuse=True, on_wait=self._require_wanted)
         try:
-            tally = work() if is_isolated else self._apart(work, deadline.remaining + self.limit)
+            with closing(ForkedWorker(pool, partial(run_silenced, self._try))) as worker:
+                tally = self._enumerate(deadline, (self.most - 1) * share, worker)
         except ProcessDied as error:
             text = "were lost while the orders of the threads were tried"
             self.tally.omissions[OmissionKind.ESCAPED_RUNS.of(text, _lost(error).text)] += 1
@@ -442,21 +442,30 @@ class _ScheduleSearch:
         covered = self.tally.coverage = tally.coverage
         if covered is not None and covered.is_exhausted and not covered.sampled:
             self.most = 0
-        if tally.failed:
-            self.isolated = is_isolated
         return tally.failed
 
+    def _try(self, trial: Trial) -> Any:
+        return trial(self._run)
+
     def _enumerate(
-        self, deadline: Deadline, most: float, *, is_isolated: bool
+        self, deadline: Deadline, most: float, worker: ForkedWorker
     ) -> _ScheduleBatchResult:
-        def apart(work: Callable[[], T]) -> T:
-            return self._apart(work, self.limit) if is_isolated else work()
+        def apart(trial: Trial) -> Any:
+            gc.freeze()  # A collection in the child would copy the memory of the search.
+            return self._apart(partial(self._try, trial), self.limit)
+
+        def in_worker(trial: Trial) -> Any:
+            return worker.do(trial, self.limit + _GRACE).result()
+
+        def has_time() -> bool:
+            return deadline.elapsed < deadline.remaining
 
         def is_early() -> bool:
-            return tally.runs < most / 2 and deadline.elapsed < deadline.remaining
+            return tally.runs < most / 2 and has_time()
 
         tally = _ScheduleBatchResult()
-        orders = AlternatingSearch(self.plain, self.preemptions, self._run, apart)
+        shared = None if self.isolated else in_worker
+        orders = AlternatingSearch(self.plain, self.preemptions, apart, shared, has_time)
         has_server = self.first.shape.servers.is_connected
         runs = orders.bounded_runs() if has_server else orders.runs(is_early)
         for found in runs if most >= 1 else ():
@@ -488,14 +497,12 @@ class _ScheduleSearch:
     def _try_reuse(self) -> None:
         """See if a process can make several runs: a second plain one must be like the first."""
 
-        def second() -> tuple[ScheduledRun, bool]:
-            state = GlobalState(self.program) if self._can_enumerate() else None
+        def second() -> ScheduledRun:
             self._run(DelayChooser(self.plain))
-            has_changed = state is not None and state.has_changed()
-            return self._run(DelayChooser(self.plain)), has_changed
+            return self._run(DelayChooser(self.plain))
 
         try:
-            again, self.changes_globals = self._apart(second, 2 * self.limit)
+            again = self._apart(second, 2 * self.limit)
         except (ProcessDied, LimitReached):
             again = ScheduledRun(self.plain)
         self.isolated = again.course != self.first.course
@@ -753,6 +760,8 @@ def run_silenced(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> 
     null = os.open(os.devnull, os.O_RDWR)
     for number, target in enumerate((null, 2, 2) if loud else (null, null, null)):
         os.dup2(target, number)
+    if null > 2:  # A worker may get many tasks.
+        os.close(null)
     sys.stdout = sys.stderr = open(2, "w", buffering=1 if loud else -1, closefd=False)  # noqa: SIM115
     sys.unraisablehook = lambda _: None  # of tasks that a failed run leaves behind
     warnings.simplefilter("ignore")

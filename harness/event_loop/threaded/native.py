@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import io
 import sys
+from _multiprocessing import SemLock
 from _thread import LockType
 from collections import deque
 from collections.abc import Callable
@@ -52,7 +53,8 @@ _NATIVE_METHODS = MethodDescriptorType, ClassMethodDescriptorType
 
 def native_point(threads: ThreadScheduler) -> None:
     """Let other threads run before or after a native call, if the schedule says so."""
-    threads.point(is_moment=False)
+    if threads.real_locks.allow_switch():
+        threads.point(is_moment=False)
 
 
 def with_points(function: Callable[..., Any], *, depth: int = 1) -> Callable[..., Any]:
@@ -111,10 +113,19 @@ def _profile(frame: FrameType, event: str, function: Any) -> None:
         module = _releasing_module(owner.__name__, function.__name__)
     elif id(kind) in _PLAIN:
         return
+    elif kind is SemLock:
+        local.threads.real_locks.semaphores.add(owner)
+        return
     else:
         module = _releasing_module(_home(function), function.__name__)
-    if module and _has_rivals() and _is_point(frame, in_any_library=module in _SYSTEM):
-        native_point(local.threads)
+    if not module:
+        return
+    threads = local.threads
+    threads.real_locks.leave_call(frame)
+    if _has_rivals() and _is_point(frame, in_any_library=module in _SYSTEM):
+        native_point(threads)
+    if event == "c_call":
+        threads.real_locks.enter_call(frame, module)
 
 
 def _home(method: Any) -> str:
@@ -125,7 +136,8 @@ def _home(method: Any) -> str:
     for base in (owner if issubclass(type(owner), type) else type(owner)).__mro__:
         if base is io.StringIO or base is io.BytesIO:
             break
-        if type(vars(base).get(method.__name__)) in _NATIVE_METHODS:
+        has_stand_ins = vars(base).get("__module__") == "sqlite3"
+        if has_stand_ins or type(vars(base).get(method.__name__)) in _NATIVE_METHODS:
             return str(base.__module__)
     return "builtins"
 

@@ -139,7 +139,8 @@ class _Callbacks(list[Any]):
 
     def __iter__(self) -> Iterator[Any]:
         for callback in super().__iter__():
-            if getattr(callback, "__module__", "") != "asyncio.futures":  # That one is a waiter.
+            is_waiter = getattr(callback, "__module__", "") == "asyncio.futures"
+            if not is_waiter and local.threads.real_locks.allow_switch():
                 local.threads.point(is_moment=False)
             yield callback
 

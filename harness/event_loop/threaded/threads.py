@@ -49,6 +49,7 @@ from ..scheduler import (
     unscheduled,
 )
 from .libraries import Libraries
+from .real_locks import RealLocks
 from .stepwise import Contender, StepwiseOrder
 from .tracing import untraced
 
@@ -129,6 +130,7 @@ class ThreadScheduler:
         self.profiler: Callable[[Any], Any] | None = None
         """Extends a profile function by points around native calls."""
         self.libraries = Libraries(scheduler.chooser.schedule.libraries)
+        self.real_locks = RealLocks()
         is_stepwise = scheduler.chooser.schedule.stepwise
         self.stepwise = StepwiseOrder(scheduler, self.alive.values()) if is_stepwise else None
         self.points = self.streak = 0

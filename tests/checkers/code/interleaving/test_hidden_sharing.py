@@ -4,12 +4,14 @@ import os
 import threading
 import weakref
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
+from itertools import count
 
 import pytest
 
 from quorate.checkers.code.interleaving import interleave
-from quorate.checkers.code.interleaving.global_state import GlobalState
+from quorate.checkers.code.interleaving.alternation import AlternatingSearch
+from quorate.checkers.code.interleaving.reduction import enumeration as reduced
 from quorate.tests.checkers.code.interleaving.threaded import together
 from quorate.tests.depth import when_deep
 
@@ -49,11 +51,47 @@ def test_an_earlier_run_does_not_hide_a_race_on_global_state(change, has_changed
 
 
 def test_state_that_is_restored_has_not_changed():
-    state = GlobalState(first_then)
-    TABLE["rows"].add(1)
-    assert state.has_changed()
-    TABLE["rows"].clear()
-    assert not state.has_changed()
+    def program():
+        together(partial(TABLE["rows"].add, 1), int)
+        TABLE["rows"].clear()
+
+    found = search(program, lines=True)
+    assert "complete for any number" in str(found)
+    assert "shared a process" not in str(found)
+
+
+def test_a_native_cache_does_not_hide_a_race():
+    load = cache(int)
+    found = search(partial(first_then, load, lambda: load.cache_info().currsize))
+    assert "AssertionError" in found.reason
+
+
+def test_what_a_later_order_leaves_does_not_hide_a_race():
+    surprises = count()
+
+    def program():
+        marks = []
+        together(*(partial(marks.append, mark) for mark in "abc"))
+        if marks != [*"abc"] and next(surprises) == 0:
+            assert marks != [*"cba"]
+
+    assert "AssertionError" in search(program).reason
+
+
+def test_orders_that_share_a_process_are_named(monkeypatch):
+    monkeypatch.setattr(reduced, "can_read_frames", lambda: False)
+    found = search(partial(together, int, int), schedules=12, preemptions=0)
+    assert "runs shared a process" in str(found)
+    assert found.document()["shared_process"]
+
+
+def test_a_reduced_search_that_is_short_of_time_shares_a_process_and_says_so(monkeypatch):
+    def hurried(*args):
+        return AlternatingSearch(*args[:-1], has_time=lambda: False)
+
+    monkeypatch.setitem(interleave.__globals__, "AlternatingSearch", hurried)
+    covered = search(partial(together, int, int)).coverage
+    assert (covered.is_exhausted, covered.shares_process) == (True, True)
 
 
 def native_callback():

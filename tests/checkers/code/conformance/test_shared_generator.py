@@ -1,0 +1,15 @@
+"""Overlapping steps of a threaded service call `next` on one generator."""
+
+import shutil
+from pathlib import Path
+
+from quorate.tests.cli.conftest import own_imports, quorate
+
+__all__ = ["own_imports", "quorate"]
+
+
+def test_a_switch_at_a_yield_leaves_the_interpreter_intact(quorate):
+    shutil.copytree(Path(__file__).with_name("seats"), ".", dirs_exist_ok=True)
+    words = "--stages", "overlaps", "--schedules", 20, "--workers", 1, "--json", "-"
+    ran = quorate("conform", "seats.py", "--against", "generator_adapter.py:Adapter", *words)
+    assert ran.json["verdict"] == "conforms"
