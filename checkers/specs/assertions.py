@@ -33,12 +33,12 @@ def answers(
     return ({ASSERTIONS: usual} if asserts(ir) else {}) | broken
 
 
-def failure(trace: Trace) -> Violation:
-    """The violation for a confirmed trace that ends in a trap."""
+def failure(trace: Trace, cause: Trap | None = None) -> Violation:
+    """The violation for a confirmed trace that ends in a trap. `cause` is that of a property."""
     meta = trace.meta
     message = meta.note if meta.trap is None else meta.trap.trap.message
     place = meta.failed_at if meta.trap is None else meta.trap.trap.place
-    return Violation(meta.property, meta.property_kind, trace, message, place)
+    return Violation(meta.property, meta.property_kind, trace, message, place, cause)
 
 
 def require_start(instance: Instance) -> None:

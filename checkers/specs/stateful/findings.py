@@ -83,7 +83,8 @@ class FailureShrinker:
         if finding.name == BOUNDS and finding.of_step:
             return failure(self._confirmed.trap(run)[0])
         if finding.name == BOUNDS:
-            return failure(self._confirmed.property_trap(run)[0])
+            trace, cause, _ = self._confirmed.property_trap(run)
+            return failure(trace, cause)
         trace = self._confirmed.shown(self._confirmed.trace(run, finding.name, finding.kind))
         return Violation(finding.name, finding.kind, trace, trace.claim)
 

@@ -126,7 +126,7 @@ class ViolationReporter:
         level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
         path = self._path(finding.before, level)
         trace, cause, _ = self.witness.property_trap(path)
-        self.verdicts.add(replace(assertions.failure(trace), cause=cause))
+        self.verdicts.add(assertions.failure(trace, cause))
 
     def _path(self, state: Words, level: int) -> list[Words]:
         """A shortest run of representatives to a state."""
