@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import io
 import sys
-from _multiprocessing import SemLock
+from _multiprocessing import SemLock  # type: ignore[import-not-found]
 from _thread import LockType
 from collections import deque
 from collections.abc import Callable
