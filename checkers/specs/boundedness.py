@@ -48,7 +48,7 @@ def machine_of(instance: Instance) -> SpecMachine | None:
 def unbounded(
     parts: Sequence[GrowingPart], machine: SpecMachine | None, deadline: Deadline
 ) -> tuple[GrowingPart, ...]:
-    """The parts that are not seen to be bounded before the deadline."""
+    """The parts that are not seen to be bounded, or to stall, before the deadline."""
     if machine is None or not parts:
         return tuple(parts)
     ceilings = list(_ceilings(machine))
@@ -57,7 +57,7 @@ def unbounded(
     errors = UsageError, SpecErrors, DeclarationError, DeclarationErrors, Trapped, LimitReached
     with contextlib.suppress(*errors), machine.entered(), machine.until(deadline):
         _GrowingRuns(machine, records, deadline).take()
-    return tuple(record.part for record in records if not record.is_bounded)
+    return tuple(record.part for record in records if not (record.is_bounded or record.has_stalled))
 
 
 @dataclass
@@ -73,8 +73,13 @@ class _Record:
 
     @property
     def is_bounded(self) -> bool:
-        # Runs that fall short of the search itself show nothing.
+        # Runs that fall short of the search itself go on, for as long as there is time.
         return self.is_guarded or (self.idle_runs >= _PATIENCE and self.size >= self.part.largest)
+
+    @property
+    def has_stalled(self) -> bool:
+        """True if the runs have met the part, and several have got no further than the search."""
+        return self.idle_runs > _PATIENCE // 2 and 0 < self.size <= self.part.largest
 
     @property
     def is_open(self) -> bool:

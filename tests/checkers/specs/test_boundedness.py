@@ -57,8 +57,8 @@ class Generated(Spec):
 """
 
 
-@pytest.mark.parametrize(("last", "is_bounded"), [(9, True), (4, False), (-1, False)])
-def test_a_part_is_bounded_if_the_runs_end_no_lower_than_the_search(last, is_bounded):
+@pytest.mark.parametrize(("last", "is_bounded"), [(9, True), (4, True), (-1, False)])
+def test_a_part_is_bounded_if_the_runs_cannot_make_it_grow(last, is_bounded):
     with loaded(STOPPING.format(last=last)) as spec:
         machine = machine_of(under_cpython(spec, {}))
         assert unbounded(CLOCK, machine, Deadline()) == (() if is_bounded else CLOCK)
