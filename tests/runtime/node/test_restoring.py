@@ -307,6 +307,8 @@ def test_the_latest_folders_still_count_after_others_have_waited_to_rejoin(proto
     with Store(protocol, tmp_path) as store:
         store.wait_until_met()
         older, empty, witness = store.nodes
+        if protocol in LOGS:  # Only the leader hears of a follower's writes at once.
+            witness, older, empty = store.leader_first()
         back_up(older)
         store.write(older, 12)
         kill(older, empty)
