@@ -28,7 +28,14 @@ class _State:
     """The threads whose next step would only lead to orders that were tried."""
     pending: dict[ThreadPath, list[ThreadPath]] = field(default_factory=dict)
     """The threads that are yet to go first here, each with the turns that reverse its race."""
+    tried: set[ThreadPath] = field(default_factory=set)
+    """The threads that have gone first here. Others fell asleep in an earlier state."""
     branches: int = 1
+
+    def add(self, turns: list[ThreadPath]) -> None:
+        """Plan a run that goes on with some turns."""
+        self.pending[turns[0]] = turns
+        self.branches += 1
 
 
 class OrderSearch:
@@ -119,6 +126,7 @@ class OrderSearch:
         else:
             self._states[-1].step = step
             self._states[-1].pending.pop(step.thread, None)
+        self._states[-1].tried.add(step.thread)
         self._turns = self._turns[1:] if self._turns[:1] == [step.thread] else []
         self._asleep = {
             thread: delayed
@@ -137,15 +145,14 @@ class OrderSearch:
     def _reverse(self, races: Iterable[Race]) -> None:
         for race in races:
             state = self._states[race.position]
-            if not _is_covered(race, state):
-                turns = [*(step.thread for step in race.between), race.thread]
-                state.pending[turns[0]] = turns
-                state.branches += 1
-
-
-def _is_covered(race: Race, state: _State) -> bool:
-    """True if a thread that could begin the other order goes first in some run anyway."""
-    if not race.initials.isdisjoint((state.step.thread, *state.asleep, *state.pending)):
-        return True
-    delayed = state.asleep.get(race.thread)
-    return delayed is not None and not any(map(delayed.may_depend_on, race.between))
+            planned = {*state.tried, *state.pending}
+            if not race.initials.isdisjoint(planned):
+                continue
+            turns = [*(step.thread for step in race.between), race.thread]
+            if turns[0] not in state.asleep:
+                state.add(turns)
+                continue
+            # A sleeping thread does not go first here, so no run would show the races of its step.
+            for thread in state.ready:
+                if thread not in planned and thread not in state.asleep:
+                    state.add([thread])

@@ -133,3 +133,8 @@ def reduced_ends(start):
 def test_every_final_state_is_reached(first):
     for seed in range(first, first + 100):
         assert set(reduced_ends(generated(seed))) == all_ends(generated(seed)), seed
+
+
+@pytest.mark.parametrize("seed", [1710, 3558, 4369])
+def test_a_sleeping_step_that_would_touch_other_cells_hides_no_order(seed):
+    assert set(reduced_ends(generated(seed))) == all_ends(generated(seed))
