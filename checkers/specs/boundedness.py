@@ -37,7 +37,7 @@ _ENDLESS = 70  # increases of a part that grows for ever: more than there can be
 _MOST_RUNS = 160
 
 
-def machine_of(instance: Instance) -> SpecMachine | None:
+def plain_engine_of(instance: Instance) -> SpecMachine | None:
     """The plain engine for an instance, if it has one."""
     semantics = instance.reference()
     if isinstance(semantics, ReferenceSemantics | CPythonSemantics):

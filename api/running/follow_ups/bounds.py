@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ....checkers.result import CheckResult
-from ....checkers.specs.boundedness import machine_of, unbounded
+from ....checkers.specs.boundedness import plain_engine_of, unbounded
 from ....checkers.specs.growth import admitting, limits_of
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
@@ -25,7 +25,7 @@ def with_safe_bounds(
 ) -> CheckResult:
     """Propose no bound for what has one, and none that a saved counterexample exceeds."""
     seconds = _AFTER_INTERRUPT if result.interrupted else _SECONDS
-    parts = unbounded(result.growth, machine_of(instance), Deadline(seconds))
+    parts = unbounded(result.growth, plain_engine_of(instance), Deadline(seconds))
     deadline = Deadline(seconds)
     for path in saved_of(model, trace_dir) if parts else ():
         if deadline.is_over or _is_too_large(path):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.specs.boundedness import machine_of, unbounded
+from quorate.checkers.specs.boundedness import plain_engine_of, unbounded
 from quorate.checkers.specs.growth import growing_parts
 from quorate.language.cpython_fallback import under_cpython
 from quorate.support.limits import Deadline, LimitReached
@@ -37,7 +37,7 @@ def test_the_runs_end_within_a_state_and_leave_the_machine_usable(role):
     deadline = AfterTenSteps()
     with loaded(WIDE.format(role=role)) as spec:
         instance = under_cpython(spec, {})
-        machine = machine_of(instance)
+        machine = plain_engine_of(instance)
         machine.on_end = deadline.steps.append
         assert unbounded(CLOCK, machine, deadline) == CLOCK
         assert len(deadline.steps) == 10
@@ -60,5 +60,5 @@ class Generated(Spec):
 @pytest.mark.parametrize(("last", "is_bounded"), [(9, True), (4, True), (-1, False)])
 def test_a_part_is_bounded_if_the_runs_cannot_make_it_grow(last, is_bounded):
     with loaded(STOPPING.format(last=last)) as spec:
-        machine = machine_of(under_cpython(spec, {}))
+        machine = plain_engine_of(under_cpython(spec, {}))
         assert unbounded(CLOCK, machine, Deadline()) == (() if is_bounded else CLOCK)

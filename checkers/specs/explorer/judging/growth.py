@@ -103,9 +103,9 @@ class UnboundedGrowthMonitor:
     def _without_bounded(self, deadline: Deadline) -> tuple[GrowingPart, ...]:
         if not self.growing:
             return ()
-        from ...boundedness import machine_of, unbounded
+        from ...boundedness import plain_engine_of, unbounded
 
-        return unbounded(self.growing, machine_of(self.compiled.instance), deadline)
+        return unbounded(self.growing, plain_engine_of(self.compiled.instance), deadline)
 
     def at_limit(self) -> None:
         """Measure a search that has ended at a limit, for advice that keeps its witnesses."""
