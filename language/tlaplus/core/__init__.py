@@ -1,0 +1,1 @@
+"""The values, terms and specifications that all stages share."""

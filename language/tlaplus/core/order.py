@@ -1,0 +1,39 @@
+"""The order in which TLC enumerates a set. It decides what `CHOOSE` gives."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from .values import TRUE, Boolean, ModelValue, Value, pairs_of
+
+
+class ValueOrder:
+    """A total order of values. Strings and model values are ordered as their `names` are."""
+
+    def __init__(self, names: Iterable[str]) -> None:
+        self._ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
+
+    def rank(self, name: str) -> int:
+        """The position of a name. Strings that a spec builds share the last."""
+        return self._ranks.get(name, len(self._ranks))
+
+    def key(self, value: Value) -> tuple[Any, ...]:
+        """The sort key of a value."""
+        kind = type(value)
+        if kind is ModelValue:
+            return 0, self.rank(value.name), value.name
+        if kind is Boolean:
+            return 1, value is TRUE
+        if kind is int:
+            return 2, value
+        if kind is str:
+            return 3, self.rank(value), value
+        if kind is frozenset:
+            return 4, len(value), sorted(map(self.key, value))
+        pairs = sorted((self.key(key), self.key(result)) for key, result in pairs_of(value))
+        return 5, len(pairs), pairs
+
+    def sorted(self, values: Iterable[Value]) -> list[Value]:
+        """Some values, the least first."""
+        return sorted(values, key=self.key)

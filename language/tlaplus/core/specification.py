@@ -1,0 +1,120 @@
+"""A module with its configuration: first as it was read, then taken apart for checking."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from ...base.kinds import PropertyKind, SourceSpan
+from .order import ValueOrder
+from .terms import Definition, Name, Term, Variable
+from .values import ModelValue, Value
+
+
+@dataclass(frozen=True)
+class ConfiguredModule:
+    """A root module in which a configuration has replaced constants and definitions.
+
+    `files` are all that were read, without our library. `definitions` are those in the module's
+    scope. The fields from `specification` on are the statements of the configuration.
+    """
+
+    name: str
+    files: tuple[Path, ...]
+    order: ValueOrder
+    variables: tuple[Variable, ...]
+    constants: Mapping[str, Definition]
+    definitions: Mapping[str, Definition]
+    assumptions: tuple[Term, ...]
+    specification: Definition | None = None
+    init: Definition | None = None
+    next: Definition | None = None
+    invariants: tuple[Definition, ...] = ()
+    properties: tuple[Definition, ...] = ()
+    constraints: tuple[Definition, ...] = ()
+    action_constraints: tuple[Definition, ...] = ()
+    symmetry: Definition | None = None
+    view: Definition | None = None
+    alias: Definition | None = None
+    postconditions: tuple[Definition, ...] = ()
+    check_deadlock: bool = True
+
+
+@dataclass(frozen=True, eq=False)
+class Action:
+    """A named part of the next-state relation, which is the disjunction of all of them.
+
+    `body` has no free names. Each way to satisfy it passes one `Labelled`, with a value for each
+    of the `parameters`.
+    """
+
+    name: str
+    parameters: tuple[str, ...]
+    body: Term
+    span: SourceSpan
+
+
+@dataclass(frozen=True)
+class Cases:
+    r"""The values of the names that `\A` binds around a temporal formula."""
+
+    names: tuple[Name, ...] = ()
+    values: tuple[tuple[Value, ...], ...] = ((),)
+
+
+@dataclass(frozen=True, eq=False)
+class Claim:
+    """An invariant, or a part of the property `source`. Only a claim of progress has `cases`.
+
+    A claim about steps may also say what holds `initially`, as a refinement does.
+    """
+
+    name: str
+    source: str
+    kind: PropertyKind
+    predicate: Term
+    span: SourceSpan
+    when: Term | None = None
+    initially: Term | None = None
+    cases: Cases = Cases()
+
+
+@dataclass(frozen=True, eq=False)
+class Fairness:
+    """`WF_v(A)` or `SF_v(A)`, for each of some cases. `step` is `<<A>>_v`."""
+
+    name: str
+    is_strong: bool
+    step: Term
+    span: SourceSpan
+    cases: Cases = Cases()
+
+
+@dataclass(frozen=True)
+class UncheckedFormula:
+    """A part of the property `source` that cannot be decided."""
+
+    source: str
+    reason: str
+    span: SourceSpan
+
+
+@dataclass(frozen=True)
+class Specification:
+    """A transition system with its claims. Terms have no free names but those of their cases.
+
+    `symmetry` is the whole group of permutations, without the identity. `init` is None if the
+    configuration names no behaviour, so that only the assumptions are checked.
+    """
+
+    module: ConfiguredModule
+    init: Term | None
+    actions: tuple[Action, ...]
+    claims: tuple[Claim, ...] = ()
+    fairness: tuple[Fairness, ...] = ()
+    unchecked: tuple[UncheckedFormula, ...] = ()
+    constraint: Term | None = None
+    action_constraint: Term | None = None
+    view: Term | None = None
+    symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()

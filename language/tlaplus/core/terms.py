@@ -1,0 +1,230 @@
+r"""Expressions whose names are resolved. No module, instance or constant is left in them.
+
+A constant is a `Definition`. So is each substitution of an instance, and each definition of the
+instantiated module, with the instance's parameters before its own. Terms are equal by identity.
+
+A `Builtin` has one spelling for all synonyms. These belong to the language:
+
+| names | arguments |
+| --- | --- |
+| `/\`, `\/`, `\X`, `set`, `tuple` | any number |
+| `=>`, `<=>`, `=`, `#`, `\in`, `\notin`, `\subseteq`, `\cup`, `\cap`, `\` | two |
+| `~`, `SUBSET`, `UNION`, `DOMAIN`, `'`, `UNCHANGED`, `ENABLED`, `[]`, `<>` | one |
+| `BOOLEAN`, `STRING` | none |
+| `apply` | a function and one argument; also for `r.field` and `f[a, b]` |
+| `->` | the two sets of `[S -> T]` |
+| `[]_`, `<<>>_`, `WF_`, `SF_` | an action and its subscript |
+| `~>`, `-+->`, `\cdot` | two |
+
+The others are the primitives of the library, under their names there: `+`, `-.`, `<=`, `>=`, `..`,
+`\div`, `\o`, `:>`, `Len` and so on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import assert_never
+
+from ...base.kinds import SourceSpan
+from .values import Value
+
+
+@dataclass(eq=False, slots=True)
+class Name:
+    """A bound variable or a parameter. With an `arity`, it stands for an operator."""
+
+    text: str
+    arity: int = 0
+
+
+@dataclass(eq=False, slots=True)
+class Definition:
+    r"""An operator. That of a `Let` `is_local`, and may read the names around it.
+
+    `f[x \in S] == e` has no parameters, and a function as its body. `is_recursive` is True if the
+    body can reach the definition. `library` names our module that has it, if one does.
+    """
+
+    name: str
+    parameters: tuple[Name, ...]
+    body: Term = field(repr=False)
+    span: SourceSpan
+    is_local: bool = False
+    is_recursive: bool = False
+    library: str = ""
+
+
+@dataclass(eq=False, slots=True)
+class Literal:
+    """A value."""
+
+    value: Value
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Variable:
+    """A variable of the root module, with its position in a state."""
+
+    name: str
+    index: int
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Reference:
+    """A use of a `Name`, with as many arguments as its arity says."""
+
+    name: Name
+    arguments: tuple[Term, ...]
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    """A use of a definition. Arguments are passed by name."""
+
+    definition: Definition
+    arguments: tuple[Term, ...]
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Builtin:
+    """An operator of the language, or a primitive of the library."""
+
+    name: str
+    arguments: tuple[Term, ...]
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Lambda:
+    """An operator as an argument. One that is passed by its name is wrapped in this too."""
+
+    parameters: tuple[Name, ...]
+    body: Term
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Let:
+    """Local definitions."""
+
+    definitions: tuple[Definition, ...]
+    body: Term
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Bound:
+    r"""`x \in S`, or with `is_tuple`, `<<x, y>> \in S`. `x, y \in S` is two of these."""
+
+    names: tuple[Name, ...]
+    domain: Term | None
+    is_tuple: bool = False
+
+
+class Binder(Enum):
+    """The constructs that bind variables."""
+
+    FORALL = r"\A"
+    EXISTS = r"\E"
+    CHOOSE = "CHOOSE"
+    FILTER = r"{x \in S : p}"
+    IMAGE = r"{e : x \in S}"
+    FUNCTION = r"[x \in S |-> e]"
+    TEMPORAL_FORALL = r"\AA"
+    TEMPORAL_EXISTS = r"\EE"
+
+
+@dataclass(eq=False, slots=True)
+class Binding:
+    """A body with bound variables."""
+
+    binder: Binder
+    bounds: tuple[Bound, ...]
+    body: Term
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Record:
+    """`[a |-> e]`, or with `is_set`, `[a : S]`."""
+
+    fields: tuple[tuple[str, Term], ...]
+    is_set: bool
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Except:
+    """One clause of `EXCEPT`; several are nested. `old` is the `@` of `value`."""
+
+    function: Term
+    path: tuple[Term, ...]
+    old: Name
+    value: Term
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Case:
+    """`CASE`, and also `IF`, which has one arm. An arm is a condition and a result."""
+
+    arms: tuple[tuple[Term, Term], ...]
+    other: Term | None
+    span: SourceSpan
+
+
+@dataclass(eq=False, slots=True)
+class Labelled:
+    """The part of an action that gives a step its arguments. It means the same as `body`."""
+
+    arguments: tuple[Term, ...]
+    body: Term
+    span: SourceSpan
+
+
+Term = (
+    Literal
+    | Variable
+    | Reference
+    | Call
+    | Builtin
+    | Lambda
+    | Let
+    | Binding
+    | Record
+    | Except
+    | Case
+    | Labelled
+)
+
+
+def subterms(term: Term) -> Iterator[Term]:
+    """The terms directly within a term. The bodies of definitions are not among them."""
+    match term:
+        case Literal() | Variable():
+            pass
+        case Reference() | Call() | Builtin():
+            yield from term.arguments
+        case Lambda() | Let():
+            yield term.body
+        case Binding():
+            yield from (bound.domain for bound in term.bounds if bound.domain is not None)
+            yield term.body
+        case Record():
+            yield from (value for _, value in term.fields)
+        case Except():
+            yield from (term.function, *term.path, term.value)
+        case Case():
+            yield from (part for arm in term.arms for part in arm)
+            if term.other is not None:
+                yield term.other
+        case Labelled():
+            yield from (*term.arguments, term.body)
+        case _:
+            assert_never(term)
