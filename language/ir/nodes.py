@@ -90,7 +90,8 @@ class Const:
     """A literal: bool, int, the name of an enumeration's member, or None for an option.
 
     A node, given by its position, stands only in a case of a claim of progress, or in an initial
-    value that `start` replaces before it is read.
+    value that `start` replaces before it is read. A spec that trusts its symmetry may have it
+    anywhere.
     """
 
     type: Type
@@ -346,6 +347,10 @@ class Fairness:
 
     If `per` is None: for each action and each binding of all its parameters. Only steps that change
     the state count. `actions` is empty if the instance switches them all off.
+
+    A `step` takes the place of `actions`, and is no transition of the spec. It has an obligation
+    for each value of its int parameter, if it has one. That is enabled where the step leads to
+    another state, and is met by any transition to such a state.
     """
 
     name: str
@@ -353,6 +358,7 @@ class Fairness:
     actions: tuple[str, ...]
     per: tuple[str, ...] | None = ()
     span: SourceSpan | None = field(default=None, compare=False)
+    step: Action | None = None
 
 
 @dataclass(frozen=True)
@@ -375,6 +381,9 @@ class SpecIR:
     1. Names of variables, actions and properties are unique in their family.
     2. `start` runs once on the variables' initial values; its choices give several initial states.
     3. `constraint`: a state in which it is False is checked, but neither stored nor expanded.
+    4. States that differ only in `hidden` variables count as one, and the first that a search finds
+       stands for the others.
+    5. With `trusts_symmetry`, unordered sorts are permuted whatever the code does with their nodes.
     """
 
     name: str
@@ -386,6 +395,8 @@ class SpecIR:
     properties: tuple[Property, ...] = ()
     refinements: tuple[Refinement, ...] = ()
     fairness: tuple[Fairness, ...] = ()
+    hidden: tuple[str, ...] = ()
+    trusts_symmetry: bool = False
 
     def variable(self, name: str) -> Variable:
         """The variable of that name; KeyError where there is none."""

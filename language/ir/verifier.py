@@ -11,7 +11,9 @@ Run after the front end, after parsing text, and in tests. The rules, by number:
 7. initial values read no variable; `Var.after` occurs in STEP properties only;
 8. `by` names actions, and belongs to ALWAYS_POSSIBLE properties, which need it;
 9. a refinement maps each abstract variable at its type, and the abstract spec passes too;
-10. a fairness names actions and their parameters; only claims of progress name a fairness.
+10. a fairness names actions and their parameters, or has a step with at most an int parameter;
+    only claims of progress name a fairness;
+11. `hidden` names variables.
 """
 
 from __future__ import annotations
@@ -50,6 +52,8 @@ def verify(spec: SpecIR) -> list[IRProblem]:
         _property(item, spec, variables, problems)
     for fairness in spec.fairness:
         _fairness(fairness, spec, problems)
+        if fairness.step is not None:
+            _action(fairness.step, variables, problems)
     for refinement in spec.refinements:
         _refinement(refinement, spec, variables, problems)
     return problems
@@ -110,6 +114,12 @@ def _fairness(item: Fairness, spec: SpecIR, problems: list[IRProblem]) -> None:
             report(f"there is no action {name!r}", item.span)
         elif not known[name].issuperset(item.per or ()):
             report(f"{name!r} lacks a parameter of {item.per}", item.span)
+    if item.step is None:
+        return
+    if item.actions:
+        report("a fairness has actions or a step, not both", item.span)
+    if [type(parameter.type) for parameter in item.step.parameters] not in ([], [types.IntType]):
+        report("the step of a fairness has one int parameter, or none", item.span)
 
 
 def _refinement(
@@ -141,6 +151,8 @@ def _unique_names(spec: SpecIR, report: ProblemSink) -> None:
     _unique((item.name for item in spec.properties), "properties", report)
     _unique((item.name for item in spec.refinements), "refinements", report)
     _unique((item.name for item in spec.fairness), "fairness conditions", report)
+    for name in sorted(set(spec.hidden) - {variable.name for variable in spec.variables}):
+        report(f"there is no variable {name!r} to hide")
     for variable in spec.variables:
         if not variable.name.isidentifier():
             report(f"the name of a variable is an identifier, not {variable.name!r}", variable.span)

@@ -36,7 +36,16 @@ _CHILDREN: dict[type, tuple[str, ...]] = {
     nodes.Action: ("parameters", "body"),
     nodes.Property: ("parameters", "predicate", "when", "once", "ranking"),
     nodes.Refinement: ("abstract", "mapping"),
-    nodes.SpecIR: ("variables", "actions", "start", "constraint", "properties", "refinements"),
+    nodes.Fairness: ("step",),
+    nodes.SpecIR: (
+        "variables",
+        "actions",
+        "start",
+        "constraint",
+        "properties",
+        "refinements",
+        "fairness",
+    ),
 }
 """The fields that hold nodes."""
 

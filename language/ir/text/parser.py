@@ -137,6 +137,8 @@ class _SpecParser:
         self.properties: list[Property] = []
         self.refinements: list[Refinement] = []
         self.fairness: list[Fairness] = []
+        self.hidden: tuple[str, ...] = ()
+        self.trusts_symmetry = False
 
     def read(self, node: Node) -> SpecIR:
         """The spec in a `(spec ...)` form."""
@@ -156,6 +158,8 @@ class _SpecParser:
             "refinement": self._refinement,
             "weak_fairness": self._fairness,
             "strong_fairness": self._fairness,
+            "hidden": self._hidden,
+            "trusts_symmetry": self._trusts_symmetry,
         }
         for item in items[1:]:
             word, parts = _head(item, "a declaration")
@@ -172,7 +176,16 @@ class _SpecParser:
             properties=tuple(self.properties),
             refinements=tuple(self.refinements),
             fairness=tuple(self.fairness),
+            hidden=self.hidden,
+            trusts_symmetry=self.trusts_symmetry,
         )
+
+    def _hidden(self, node: Node, parts: Sequence[Node]) -> None:
+        self.hidden = tuple(map(_name, parts))
+
+    def _trusts_symmetry(self, node: Node, parts: Sequence[Node]) -> None:
+        _exactly(node, parts, 0)
+        self.trusts_symmetry = True
 
     def _sort(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, 3)
@@ -214,12 +227,15 @@ class _SpecParser:
         self.start = _BodyParser(self).statements(parts, {})
 
     def _action(self, node: Node, parts: Sequence[Node]) -> None:
+        self.actions.append(self._read_action(node, parts))
+
+    def _read_action(self, node: Node, parts: Sequence[Node]) -> Action:
         _exactly(node, parts, 3, len(parts) + 3)
         kind = _member(Kind, parts[1])
         scope = dict(map(self._typed, _items(parts[2], "a list of parameters")))
         parameters = tuple(Parameter(name, kind) for name, kind in scope.items())
         body = _BodyParser(self).statements(parts[3:], scope)
-        self.actions.append(Action(_name(parts[0]), kind, parameters, body))
+        return Action(_name(parts[0]), kind, parameters, body)
 
     def _constraint(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 1)
@@ -260,7 +276,15 @@ class _SpecParser:
         strong = _head(node, "a declaration")[0] == "strong_fairness"
         each = isinstance(parts[1], SexprAtom) and parts[1].text == "each"
         per = None if each else tuple(map(_name, _items(parts[1], "a list of parameters")))
-        self.fairness.append(Fairness(_name(parts[0]), strong, tuple(map(_name, parts[2:])), per))
+        name = _name(parts[0])
+        if len(parts) == 3 and isinstance(parts[2], SexprList):
+            word, rest = _head(parts[2], "(action ...)")
+            if word != "action":
+                raise error("(action ...) is needed here", parts[2])
+            step = self._read_action(parts[2], rest)
+            self.fairness.append(Fairness(name, strong, (), per, step=step))
+        else:
+            self.fairness.append(Fairness(name, strong, tuple(map(_name, parts[2:])), per))
 
     def _refinement(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, len(parts) + 2)

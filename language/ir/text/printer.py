@@ -6,6 +6,7 @@
       (action prepare internal ((rm (node rms))) STATEMENT...)
       (start STATEMENT...) (constraint EXPR)
       (weak_fairness moves (rm) prepare) (strong_fairness all_move each prepare)
+      (weak_fairness any () (action ...)) (hidden rm_state) (trusts_symmetry)
       (property ends leads_to (for (rm (node rms))) (when EXPR) (assuming moves) (faults_stop)
         (once NAME EXPR) (ranking EXPR...) EXPR)
       (property agree always EXPR) (refinement name (spec ...) EXPR...))
@@ -53,6 +54,10 @@ def _spec(spec: nodes.SpecIR) -> SexprList:
         items.append(form("sort", quoted(sort.name), str(sort.size), *order))
     items += [_definition(kind) for kind in _definitions(spec)]
     items += [_variable(variable) for variable in spec.variables]
+    if spec.hidden:
+        items.append(form("hidden", *map(quoted, spec.hidden)))
+    if spec.trusts_symmetry:
+        items.append(form("trusts_symmetry"))
     if spec.start:
         items.append(form("start", *_statements(spec.start)))
     items += [_action(action) for action in spec.actions]
@@ -108,7 +113,8 @@ def _property(item: nodes.Property) -> SexprList:
 def _fairness(item: nodes.Fairness) -> SexprList:
     per = "each" if item.per is None else form(*map(quoted, item.per))
     word = "strong_fairness" if item.strong else "weak_fairness"
-    return form(word, quoted(item.name), per, *map(quoted, item.actions))
+    step = [] if item.step is None else [_action(item.step)]
+    return form(word, quoted(item.name), per, *map(quoted, item.actions), *step)
 
 
 def _refinement(item: nodes.Refinement) -> SexprList:
