@@ -1,0 +1,164 @@
+"""Converts between the evaluator's values and those of traces and adapters."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from functools import cached_property, lru_cache
+from typing import Any
+
+from ...support.omissions import SourceLine
+from ..base.kinds import Kind, NodeSort, TrapKind
+from ..values.core import Node
+from ..values.labels import Label, Trap
+from ..values.tla import ModelNode, TlaSequence, TlaSet, TlaString, TlaValues, tla_function
+from ..values.tuples import Row, field_names, has_fields, is_row
+from ..values.universe import Universe
+from .core.specification import Action, Specification
+from .core.values import FALSE, TRUE, Boolean, ModelValue, State, Value, function_of
+from .evaluation.errors import EvaluationError
+from .evaluation.evaluator import Evaluator
+
+_MOST_NODES = 1000
+_REMEMBERED_VALUES = 1 << 16
+
+
+class ModuleState(TlaValues):
+    """A state of public values. `exact` is the evaluator's, in which FALSE differs from 0."""
+
+    exact: State
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, ModuleState):
+            return self.exact == other.exact
+        return tuple.__eq__(self, other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = tuple.__hash__
+
+
+class PublicForm:
+    """Makes the public values, states and labels of a module. `kinds` are those of its actions."""
+
+    def __init__(
+        self,
+        specification: Specification,
+        evaluator: Evaluator,
+        kinds: Mapping[str, Kind] | None = None,
+    ) -> None:
+        self._module = specification.module
+        self._evaluator = evaluator
+        self.kinds = kinds or {}
+        self.value = lru_cache(_REMEMBERED_VALUES)(self._converted)
+
+    @cached_property
+    def nodes(self) -> dict[str, tuple[Node, ...]]:
+        """The constants that are sets of model values. A value belongs to the largest with it."""
+        sets = dict(self._sets_of_model_values())
+        found: dict[str, tuple[Node, ...]] = {}
+        taken: set[ModelValue] = set()
+        for name in sorted(sets, key=lambda name: -len(sets[name])):
+            members = self._module.order.sorted(sets[name] - taken)
+            taken.update(members)
+            sort = NodeSort(name, len(members))
+            found[name] = tuple(ModelNode(value.name, sort, at) for at, value in enumerate(members))
+        return {name: found[name] for name in sets if found[name]}
+
+    def _sets_of_model_values(self) -> Iterator[tuple[str, frozenset[ModelValue]]]:
+        for name, definition in self._module.constants.items():
+            if definition.parameters:
+                continue
+            try:
+                value = self._evaluator.constant(definition.body, limit=_MOST_NODES)
+            except EvaluationError:  # It may be infinite, and need never be evaluated.
+                continue
+            if type(value) is frozenset and all(type(member) is ModelValue for member in value):
+                yield name, value
+
+    @cached_property
+    def _members(self) -> dict[str, Node]:
+        return {node.name: node for nodes in self.nodes.values() for node in nodes}
+
+    @property
+    def sorts(self) -> tuple[NodeSort, ...]:
+        """The sorts of `nodes`."""
+        return tuple(nodes[0].sort for nodes in self.nodes.values())
+
+    @property
+    def universe(self) -> Universe:
+        """The nodes that traces may name."""
+        return Universe({}, {}, self.nodes, of_tla=True)
+
+    def _converted(self, value: Value) -> Any:
+        kind = type(value)
+        if kind is int:
+            return value
+        if kind is Boolean:
+            return value is TRUE
+        if kind is str:
+            return TlaString(value)
+        if kind is ModelValue:
+            return self._members.get(value.name) or ModelNode(value.name)
+        if kind is frozenset:
+            return TlaSet(map(self.value, value))
+        if kind is tuple:
+            return TlaSequence(map(self.value, value))
+        keys = self._module.order.sorted(value)
+        return tla_function((self.value(key), self.value(value[key])) for key in keys)
+
+    def values(self, values: Iterable[Value]) -> TlaValues:
+        """The public form of some arguments."""
+        return TlaValues(map(self.value, values))
+
+    def state(self, exact: State) -> ModuleState:
+        """The public form of a state."""
+        state = ModuleState(map(self.value, exact))
+        state.exact = exact
+        return state
+
+    def label(self, action: Action, arguments: Iterable[Value]) -> Label:
+        """The label of a step. One that fails may lack its arguments."""
+        parameters = TlaValues(zip(action.parameters, map(self.value, arguments), strict=False))
+        kind = self.kinds.get(action.name, Kind.INTERNAL)
+        place = SourceLine(action.span.file, action.span.line)
+        return Label(action.name, kind, parameters, place=place)
+
+
+def exact_state(state: tuple[Any, ...]) -> State:
+    """The evaluator's form of a public state. Raises TypeError."""
+    return state.exact if isinstance(state, ModuleState) else tuple(map(exact_value, state))
+
+
+def exact_value(value: Any) -> Value:
+    """The evaluator's form of a public value, or of plain data. Raises TypeError."""
+    match value:
+        case bool():
+            return TRUE if value else FALSE
+        case Enum():
+            return exact_value(value.value)
+        case int():
+            return int(value)
+        case str():
+            return str(value)
+        case Node():
+            return ModelValue(value.name)
+        case Mapping():
+            return function_of((exact_value(key), exact_value(value[key])) for key in value)
+        case AbstractSet():
+            return frozenset(map(exact_value, value))
+    if has_fields(value) or (is_row(value) and not isinstance(value, Row)):
+        return function_of((name, exact_value(getattr(value, name))) for name in field_names(value))
+    if isinstance(value, tuple | list | deque):
+        return tuple(map(exact_value, value))
+    raise TypeError(f"TLA+ has no value like {value!r}")
+
+
+def trap_of(error: EvaluationError) -> Trap:
+    """The outcome of a step or a claim that has no value."""
+    kind = TrapKind.ASSERT if error.is_assertion else TrapKind.NARROW
+    place = SourceLine(error.span.file, error.span.line)
+    return Trap(kind, "", error.message, place.line, place)

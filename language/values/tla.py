@@ -1,0 +1,146 @@
+"""The values of a TLA+ module as traces and adapters see them. Each `repr` is in TLA+ syntax.
+
+| TLA+ | value |
+| --- | --- |
+| Boolean, integer | `bool`, `int` |
+| string | `TlaString`, a `str` |
+| model value | `ModelNode`, a `Node` |
+| set | `TlaSet`, a `frozenset` |
+| function on `1..n`, the empty one included | `TlaSequence`, a `tuple` |
+| function on names | `TlaRecord`, a mapping whose keys are attributes too |
+| any other function | `TlaFunction`, a mapping |
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any
+
+from ..base.kinds import NodeSort
+from .core import FrozenMap, Node, Text, Value, order_key
+
+_FIELD = re.compile(r"[0-9_]*[A-Za-z][A-Za-z0-9_]*")
+_ESCAPES = str.maketrans(
+    {"\\": r"\\", '"': r"\"", "\n": r"\n", "\t": r"\t", "\r": r"\r", "\f": r"\f"}
+)
+
+
+class TlaValue:
+    """A value that is written in TLA+ syntax."""
+
+    __slots__ = ()
+
+    def __repr__(self) -> str:
+        return tla_text(self)
+
+
+class TlaString(TlaValue, Text):
+    """A string."""
+
+    __slots__ = ()
+
+
+class ModelNode(TlaValue, Node):
+    """A model value. Its sort is the constant that is a set with it, if there is one."""
+
+    __slots__ = ("_name",)
+
+    def __init__(self, name: str, sort: NodeSort | None = None, index: int = 0) -> None:
+        super().__init__(sort or NodeSort("", 0), index)
+        self._name = name
+
+    @property
+    def name(self) -> str:
+        """The name in the configuration."""
+        return self._name
+
+    @property
+    def is_member(self) -> bool:
+        """False for a value that stands alone, such as `Nil`."""
+        return bool(self.sort.name)
+
+    def rank(self) -> tuple[Any, ...]:
+        """The `order_key` of the value."""
+        return 1, "ModelNode", self.sort.name, self.index, self._name
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Node):
+            return NotImplemented
+        return isinstance(other, ModelNode) and self._name == other._name
+
+    def __hash__(self) -> int:
+        return hash(self._name)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return ModelNode, (self._name, self.sort, self.index)
+
+
+class TlaSet(TlaValue, frozenset[Any]):
+    """A set. It is iterated in the same order in every process."""
+
+    __slots__ = ()
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(sorted(super().__iter__(), key=order_key))
+
+
+class TlaSequence(TlaValue, tuple[Any, ...]):
+    """A sequence. Python counts its elements from 0."""
+
+    __slots__ = ()
+
+
+class TlaFunction(TlaValue, FrozenMap[Any, Any]):
+    """A function that is no sequence."""
+
+    __slots__ = ()
+
+
+class TlaRecord(TlaFunction):
+    """A record. A field that is named like a method of mappings is read as `record["keys"]`."""
+
+    __slots__ = ()
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in FrozenMap.__slots__ and name in self._items:
+            return self._items[name]
+        raise AttributeError(f"the record has no field {name!r}")
+
+
+class TlaValues(tuple[Any, ...]):
+    """A state, or the parameters of a label. The class says how a `bool` in it is written."""
+
+    __slots__ = ()
+
+
+def tla_function(pairs: Iterable[tuple[Value, Value]]) -> TlaFunction | TlaSequence:
+    """The function with some pairs of argument and result."""
+    results = dict(pairs)
+    indices = range(1, len(results) + 1)
+    if all(type(key) is int and key in indices for key in results):
+        return TlaSequence(results[index] for index in indices)
+    if all(isinstance(key, str) and _FIELD.fullmatch(key) for key in results):
+        return TlaRecord(results)
+    return TlaFunction(results)
+
+
+def tla_text(value: Value, part: Callable[[Value], str] | None = None) -> str:
+    """A value in TLA+ syntax. `part` writes the values within it."""
+    part = part or tla_text
+    match value:
+        case bool():
+            return "TRUE" if value else "FALSE"
+        case str():
+            return f'"{value.translate(_ESCAPES)}"'
+        case Node():
+            return value.name
+        case TlaSet():
+            return "{" + ", ".join(map(part, value)) + "}"
+        case TlaSequence():
+            return "<<" + ", ".join(map(part, value)) + ">>"
+        case TlaRecord():
+            return "[" + ", ".join(f"{name} |-> {part(value[name])}" for name in value) + "]"
+        case TlaFunction():
+            return "(" + " @@ ".join(f"{tla_text(k)} :> {part(value[k])}" for k in value) + ")"
+    return repr(value)
