@@ -13,6 +13,7 @@ from .evaluation.evaluator import IREvaluator
 from .ir.bounds import without_bounds
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
+from .semantics import OutlineSemantics
 from .values.core import Value
 from .values.universe import Universe
 
@@ -32,16 +33,20 @@ SLOWER = "CPython runs the spec, hundreds of times slower"
 class SpecOutline(SpecIR):
     """A spec whose meaning is `semantics`. `reason` says why the compiler refuses it."""
 
-    semantics: CPythonSemantics = field(kw_only=True, compare=False, repr=False)
+    semantics: OutlineSemantics = field(kw_only=True, compare=False, repr=False)
     reason: str = field(kw_only=True, default="")
     errors: tuple[Diagnostic, ...] = field(kw_only=True, default=(), compare=False, repr=False)
 
 
 @dataclass(frozen=True)
 class UncompiledProperty(Property):
-    """A property of an outline, with all values of its parameters."""
+    """A property of an outline, with all values of its parameters.
+
+    A claim about steps may also say what holds `initially`, which `holds` tells from one state.
+    """
 
     cases: tuple[tuple[Value, ...], ...] = ()
+    initially: bool = False
 
 
 def outline_of(
@@ -94,9 +99,8 @@ def universe_of(machine: SpecMachine) -> Universe:
 
 def semantics_of(
     spec: SpecIR, universe: Universe, *, bounded: bool = True
-) -> IREvaluator | CPythonSemantics:
+) -> IREvaluator | OutlineSemantics:
     """The evaluator of an IR, or CPython for an outline. Without `bounded`, no `within` counts."""
     if not isinstance(spec, SpecOutline):
         return IREvaluator(spec if bounded else without_bounds(spec), universe)
-    own = spec.semantics
-    return own if bounded else type(own)(own.machine, own.guard, own.machine.rules.actions)
+    return spec.semantics if bounded else spec.semantics.unbounded()

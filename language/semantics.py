@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from typing import NamedTuple, Protocol
+from typing import NamedTuple, Protocol, runtime_checkable
 
 from .base.kinds import Kind, PropertyKind
 from .values.core import Node, State, Value
@@ -61,6 +62,49 @@ class Semantics(Protocol):
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The state of the abstract spec that a refinement maps a state to. Raises `Trapped`."""
+
+
+class OutlineSemantics(Semantics, Protocol):
+    """The meaning of a spec that has no IR: CPython on a class, or the evaluator on a module."""
+
+    guard: Callable[[], AbstractContextManager[None]]
+    """The context in which the author's code runs."""
+
+    def unbounded(self) -> OutlineSemantics:
+        """The semantics in which no step is cut."""
+
+    def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
+        """The transitions of one action, and True if some step of it ends at a bound."""
+
+    def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
+        """The values of an action's parameters for which it may be enabled."""
+
+    def cut_choices(self, state: State) -> list[Label]:
+        """The steps of `cut`, once for each way through their choices that ends at a bound."""
+
+    def printed(self, state: State, label: Label | None) -> str:
+        """The output of a step from a state or, without a label, of the start."""
+
+    def restored(
+        self, states: Sequence[State], labels: Sequence[Label], loop: int | None
+    ) -> list[State]:
+        """The states of a stored trace, with all that their values do not show."""
+
+
+@runtime_checkable
+class FairnessSemantics(Protocol):
+    """Fairness of a formula about steps, which labels cannot tell. Methods raise `Trapped`."""
+
+    def has_formula(self, fairness_name: str) -> bool:
+        """False for a fairness that names actions."""
+
+    def fairness_enabled(self, fairness_name: str, state: State) -> list[tuple[Value, ...]]:
+        """The cases of a fairness whose formula some step from a state satisfies."""
+
+    def fairness_taken(
+        self, fairness_name: str, state: State, after: State
+    ) -> list[tuple[Value, ...]]:
+        """The cases of a fairness whose formula this step satisfies."""
 
 
 MOST_ARGUMENTS = 256

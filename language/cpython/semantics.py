@@ -59,6 +59,10 @@ class CPythonSemantics:
         self.guard = guard
         self._lifted = lifted
 
+    def unbounded(self) -> CPythonSemantics:
+        """See `OutlineSemantics`."""
+        return CPythonSemantics(self.machine, self.guard, self.machine.rules.actions)
+
     @contextlib.contextmanager
     def _entered(self) -> Iterator[None]:
         with self.guard(), self.machine.entered():

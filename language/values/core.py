@@ -69,6 +69,10 @@ class Node:
         """The node itself; see NOTE(mixed)."""
         return self
 
+    def sort_key(self) -> tuple[Any, ...]:
+        """The `order_key` of the node."""
+        return 1, type(self).__name__, self.index
+
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Node):
             return NotImplemented
@@ -236,7 +240,7 @@ def order_key(value: Value) -> tuple[Any, ...]:
         return (1, cls.__name__, *[order_key(getattr(value, one)) for one in field_names(cls)])
     match value:
         case Node():
-            return (1, type(value).__name__, value.index)
+            return value.sort_key()
         case None:
             return (0,)
         case Flag():

@@ -11,12 +11,16 @@ from .core import State, Value
 
 @dataclass(frozen=True)
 class Label:
-    """One step: the name of its action, its arguments, and what each of its `choose` calls gave."""
+    """One step: the name of its action, its arguments, and what each of its `choose` calls gave.
+
+    `place` is the definition of the action, if traces are to point at it.
+    """
 
     action: str
     kind: Kind
     parameters: tuple[tuple[str, Value], ...] = ()
     choices: tuple[Value, ...] = ()
+    place: SourceLine | None = field(default=None, compare=False, repr=False)
 
     def is_told_as(self, told: Label) -> bool:
         """True if the label `told`, from a trace, can denote this step.

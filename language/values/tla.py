@@ -60,7 +60,7 @@ class ModelNode(TlaValue, Node):
         """False for a value that stands alone, such as `Nil`."""
         return bool(self.sort.name)
 
-    def rank(self) -> tuple[Any, ...]:
+    def sort_key(self) -> tuple[Any, ...]:
         """The `order_key` of the value."""
         return 1, "ModelNode", self.sort.name, self.index, self._name
 

@@ -26,6 +26,7 @@ class Universe:
     # The keys of the variables that keep their declared order, noted by the front end.
     key_orders: dict[str, list[Value]] = dataclasses.field(default_factory=dict, compare=False)
     of_python: bool = False  # of a spec that runs under CPython
+    of_tla: bool = False  # of a module, whose values are those of tla.py
 
     def maker(self, record: str) -> Callable[..., Value]:
         """The function that makes a record of the values of its fields."""
