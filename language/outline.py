@@ -49,6 +49,11 @@ class UncompiledProperty(Property):
     initially: bool = False
 
 
+def judges_start(claim: Property) -> bool:
+    """True for a claim about steps that an initial state can violate too."""
+    return isinstance(claim, UncompiledProperty) and claim.initially
+
+
 def outline_of(
     semantics: CPythonSemantics, reason: str = "", errors: tuple[Diagnostic, ...] = ()
 ) -> SpecOutline:

@@ -14,6 +14,7 @@ from ..language.semantics import Semantics
 from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
+from ..language.values.tla import TlaRecord, TlaValue
 from ..language.values.universe import Universe
 from ..traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
 from ..traces.claims.properties import PropertyOnTrace, property_values
@@ -23,7 +24,7 @@ from ..traces.display.edits import edits
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.display.statements import statement_lines
-from ..traces.formatting import move_text, show, sorted_values, step_text
+from ..traces.formatting import move_text, place_text, show, sorted_values, step_text
 from ..traces.partial_states import Named
 from ..traces.trace import Outcome, Trace
 
@@ -76,7 +77,8 @@ class TraceRow:
     `changes` are by variable and, in a map, by key; those of the first state have no left side.
     `truth` has a character for each property of the counterexample. `sent` is the step that sent
     the message which is received or lost here, where a state shows it. `move` tells the course of
-    a process's step, and `message` labels its arrow. `why` explains each claim that is false here.
+    a process's step, or the line of a module's action. `message` labels its arrow.
+    `why` explains each claim that is false here.
     """
 
     number: int
@@ -140,7 +142,7 @@ def counterexample(
     sent = sent_in(trace, labels)
     found = events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
-    nodes = dict.fromkeys(node for at in range(len(trace)) for node in _nodes(trace.named(at)))
+    nodes = dict.fromkeys(node for at in range(len(trace)) for node in _nodes(trace.shown(at)))
     rows = _steps(trace, labels, found, sent, properties)
     return CounterexampleView(
         property=trace.meta.property,
@@ -189,14 +191,14 @@ def _steps(
     sent: Sequence[int | None],
     properties: Sequence[PropertyOnTrace],
 ) -> Iterator[TraceRow]:
-    yield TraceRow(0, "", None, tuple(_first(trace.named(0))), _truth(properties, 0))
+    yield TraceRow(0, "", None, tuple(_first(trace.shown(0))), _truth(properties, 0))
     for number, (label, event) in enumerate(zip(labels, found, strict=True), start=1):
         changes: tuple[FieldDiff, ...] = ()
         truth = ""
         if number < len(trace):
-            changes = tuple(changes_of(trace.named(number - 1), trace.named(number)))
+            changes = tuple(changes_of(trace.shown(number - 1), trace.shown(number)))
             truth = _truth(properties, number)
-        told = move_text(move) if (move := trace.move(number)) else ""
+        told = move_text(move) if (move := trace.move(number)) else place_text(label)
         message = message_text(label, event) if event.source else ""
         text = step_text(label)
         yield TraceRow(
@@ -237,7 +239,9 @@ def _only_text(reason: Explanation) -> Explanation:
 
 
 def _is_map(value: Value) -> bool:
-    return isinstance(value, Mapping) and not isinstance(value, FrozenBag | OrderedItems)
+    return isinstance(value, Mapping) and not isinstance(
+        value, FrozenBag | OrderedItems | TlaRecord
+    )
 
 
 def _truth(properties: Sequence[PropertyOnTrace], number: int) -> str:
@@ -263,7 +267,7 @@ def _elements(value: Value) -> tuple[str, ...] | None:
             return tuple(show(item) for item in sorted_values(value))
         case FrozenBag():
             return tuple(f"{value[item]} x {show(item)}" for item in sorted_values(value))
-        case Mapping() if _is_map(value):
+        case Mapping() if _is_map(value) and not isinstance(value, TlaValue):
             return tuple(f"{show(key)}: {show(value[key])}" for key in sorted_values(value))
     return None
 
@@ -314,7 +318,8 @@ def _changed_cell(name: str, before: Value, after: Value) -> FieldDiff:
         new = tuple(item for item in there if item not in here)
         whole = FieldDiff(name, gone, new, elements=True)
     parts = tuple(edits(before, after, name))
-    if _is_map(before) and _is_map(after) and not any(part.elements for part in parts):
+    are_maps = whole.elements and _is_map(before) and _is_map(after)
+    if are_maps and not any(part.elements for part in parts):
         fields |= {f"{name}[{show(key)}]" for key in (*before, *after)}
     if all(part.field in fields for part in parts):
         return whole

@@ -14,7 +14,7 @@ from ..language.declare.processes import ALL_ENDED
 from ..language.values.labels import Trap
 from ..support.files import from_here
 from ..traces.differences import FieldDiff
-from ..traces.formatting import show_briefly
+from ..traces.formatting import readable, show_briefly
 from ..traces.trace import Trace
 from .contents import SpecGlossary
 from .counterexample import changes_of, counterexample
@@ -115,8 +115,8 @@ def _moves(
         if isinstance(step.target, Trap):
             found.append(move._replace(failure=step.target.message))
             continue
-        after = dict(zip(trace.variables, step.target, strict=True))
-        changes = tuple(changes_of(trace.named(at), after))
+        after = dict(zip(trace.variables, readable(step.target), strict=True))
+        changes = tuple(changes_of(trace.shown(at), after))
         now = navigator.violated([trace.states[at], step.target])
         violated = tuple(name for name in now if name not in already)
         found.append(move._replace(changes=changes, violated=violated))
@@ -129,7 +129,7 @@ def _starts(
     """The other first states, each by the variables in which it differs."""
     found = []
     for state, path in list(navigator.roots.items())[:MOST_MOVES]:
-        values = zip(trace.variables, trace.states[0], state, strict=True)
+        values = zip(trace.variables, readable(trace.states[0]), readable(state), strict=True)
         if other := [f"{name} = {show_briefly(new)}" for name, old, new in values if old != new]:
             found.append((", ".join(other), link(path)))
     return found

@@ -173,7 +173,7 @@ def _flows(finding: ReportedFinding, trace: Trace) -> Iterator[Json]:
 
 def _step(finding: ReportedFinding, trace: Trace, number: int, text: str) -> Iterator[Json]:
     """A step of the spec, with what it changes; below it, the code that takes it."""
-    before, after = trace.named(number - 1), trace.named(number)
+    before, after = trace.shown(number - 1), trace.shown(number)
     changes = {n: {"text": show(v)} for n, v in after.items() if v != before[n]}
     place = finding.judged.actions.get(trace.labels[number - 1].action)
     essential = number == len(trace) - 1 or trace.repeats(number)

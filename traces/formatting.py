@@ -13,6 +13,17 @@ from ..language.values.core import FrozenBag, Node, Text, Value, order_key
 from ..language.values.enums import name_of
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
+from ..language.values.tla import (
+    TlaFunction,
+    TlaRecord,
+    TlaSequence,
+    TlaSet,
+    TlaValue,
+    TlaValues,
+    entry_name,
+    for_reading,
+    tla_text,
+)
 from ..language.values.tuples import Row, field_names, has_fields, is_row
 from ..support.plurals import counted
 
@@ -34,6 +45,8 @@ class GenericRecord:
 def show(value: Value) -> str:
     """A value as people read it: members and nodes by name, sets and maps sorted."""
     match value:
+        case TlaValue():
+            return tla_text(value)
         case Enum() | Node():
             return name_of(value)
         case Text():
@@ -65,6 +78,8 @@ def show_briefly(value: Value) -> str:
     Large maps show only the keys that differ from the most common value.
     """
     match value:
+        case TlaValue():
+            return _briefly_in_tla(value)
         case tuple() if len(value) > FEW and not is_row(value):
             return f"[{counted(len(value), 'element')}, the last {show_briefly(value[-1])}]"
         case frozenset() | FrozenBag() if len(value) > FEW:
@@ -87,15 +102,51 @@ def show_briefly(value: Value) -> str:
     return show(value)
 
 
+def _briefly_in_tla(value: Value) -> str:
+    match value:
+        case TlaSequence() if len(value) > FEW:
+            return f"<<{counted(len(value), 'element')}, the last {_briefly_in_tla(value[-1])}>>"
+        case TlaSet() if len(value) > FEW:
+            return f"{{{counted(len(value), 'element')}}}"
+        case TlaFunction() if len(value) > FEW and not is_record(value):
+            return f"({len(value)} values)"
+    return tla_text(value, _briefly_in_tla)
+
+
+def readable(values: tuple[Value, ...]) -> tuple[Value, ...]:
+    """A state or some arguments, for display only: a module has its own words for a `bool`."""
+    return tuple(map(for_reading, values)) if isinstance(values, TlaValues) else values
+
+
 def _show_map(items: Mapping[Value, str]) -> str:
     return "{" + ", ".join(f"{show(key)}: {items[key]}" for key in sorted_values(items)) + "}"
 
 
 def step_text(label: Label) -> str:
     """A label as people read it."""
+    if isinstance(label.parameters, TlaValues):
+        return call_text(label.action, TlaValues(value for _, value in label.parameters))
     values = [show(value) for _, value in label.parameters]
     values += [f"chose {show(value)}" for value in label.choices]
     return f"{label.action}({', '.join(values)})"
+
+
+def part_name(name: str, whole: Value, key: Value) -> str:
+    """The path to `whole[key]` as its spec writes it. TLA+ counts from 1."""
+    if not isinstance(whole, TlaValue):
+        return f"{name}[{show(key)}]"
+    return entry_name(name, whole, key + 1 if isinstance(whole, TlaSequence) else key)
+
+
+def call_text(name: str, arguments: tuple[Value, ...]) -> str:
+    """A name with its arguments, if it has any."""
+    return f"{name}({', '.join(map(show, readable(arguments)))})" if arguments else name
+
+
+def place_text(label: Label) -> str:
+    """The file and line of a step's action, if its label has them."""
+    place = label.place
+    return "" if place is None else f"{os.path.basename(place.file)}:{place.line}"
 
 
 def move_text(move: ProcessStep) -> str:
@@ -121,20 +172,24 @@ def is_record(value: Value) -> bool:
     """Return True for a record, ours or another tool's."""
     if is_row(value):
         return not isinstance(value, Row)
-    return has_fields(value) and not isinstance(value, float)
+    return isinstance(value, TlaRecord) or (has_fields(value) and not isinstance(value, float))
 
 
 def record_fields(value: Value) -> tuple[tuple[str, Value], ...]:
     """Return the fields of a record, ours or another tool's; empty for other values."""
     if isinstance(value, GenericRecord):
         return value.fields
+    if isinstance(value, TlaRecord):
+        return tuple(value.items())
     if is_record(value):
         return tuple((name, getattr(value, name)) for name in field_names(value))
     return ()
 
 
 def record_name(value: Value) -> str:
-    """The name of a record or variant."""
+    """The name of a record or variant. Those of TLA+ have none."""
+    if isinstance(value, TlaRecord):
+        return ""
     return value.tag if isinstance(value, GenericRecord) else type(value).__name__
 
 

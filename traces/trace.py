@@ -17,6 +17,7 @@ from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 from ..support.errors import FileError
 from ..support.omissions import SourceLine
+from .formatting import readable
 
 Setting = int | bool | str
 """The value of a parameter as it is stored: a node set by its size, an enumeration by member."""
@@ -245,7 +246,7 @@ class Trace:
         meta = self.meta
         if meta.trap is not None:
             return f"{meta.trap.label.action} fails: {meta.trap.trap.message}"
-        if meta.property_kind == "refinement" and len(self) == 1:
+        if meta.property_kind in ("refinement", "step") and len(self) == 1:
             return f"{meta.property} does not allow the initial state"
         if meta.property_kind in OF_RUNS:
             if self.loop is None:
@@ -256,6 +257,10 @@ class Trace:
     def named(self, index: int) -> dict[str, object]:
         """The state at an index, as variable -> value."""
         return dict(zip(self.variables, self.states[index], strict=True))
+
+    def shown(self, index: int) -> dict[str, object]:
+        """The same, for display only."""
+        return dict(zip(self.variables, readable(self.states[index]), strict=True))
 
     def move(self, step: int) -> ProcessStep | None:
         """The process that takes the step to the state of this index, if one does.

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
+from enum import Enum
 from typing import Any
 
 from ..base.kinds import NodeSort
@@ -112,6 +113,38 @@ class TlaValues(tuple[Any, ...]):
     """A state, or the parameters of a label. The class says how a `bool` in it is written."""
 
     __slots__ = ()
+
+
+class WrittenBoolean(Enum):
+    """A `bool` for display. It has the spelling of TLA+, and equals no number."""
+
+    FALSE = False
+    TRUE = True
+
+    def __repr__(self) -> str:
+        return self.name
+
+
+def for_reading(value: Value) -> Value:
+    """A value whose parts are shown in TLA+ syntax even if they are taken out of it."""
+    match value:
+        case bool():
+            return WrittenBoolean(value)
+        case TlaSet() | TlaSequence():
+            return type(value)(map(for_reading, value))
+        case TlaFunction():
+            return type(value)((for_reading(key), for_reading(value[key])) for key in value)
+    return value
+
+
+def entries_of(function: TlaFunction | TlaSequence) -> TlaFunction:
+    """A function as a mapping, even if it is a sequence."""
+    return function if isinstance(function, TlaFunction) else TlaFunction(enumerate(function, 1))
+
+
+def entry_name(name: str, function: Value, key: Value) -> str:
+    """The expression for an entry of a function, such as `log[2]` or `message.term`."""
+    return f"{name}.{key}" if isinstance(function, TlaRecord) else f"{name}[{tla_text(key)}]"
 
 
 def tla_function(pairs: Iterable[tuple[Value, Value]]) -> TlaFunction | TlaSequence:

@@ -8,16 +8,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
+from itertools import islice
 
 from ...language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
 from ...language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
-from ...language.semantics import Semantics
+from ...language.semantics import FairnessSemantics, Semantics
 from ...language.values.core import Value
-from ...language.values.labels import Label, Transition, Trapped
+from ...language.values.labels import Label, Transition, Trap, Trapped
 from ...language.values.universe import Universe
 from ...support.omissions import Omission, OmissionKind
-from ..formatting import show, step_text
+from ..formatting import call_text, step_text
 from ..trace import AT_THE_END, Trace
 
 Obligations = dict[FairnessObligation, Label]
@@ -76,9 +77,7 @@ def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe)
     return None
 
 
-def case_text(name: str, arguments: tuple[Value, ...]) -> str:
-    """A claim with its arguments, as people read it."""
-    return f"{name}({', '.join(map(show, arguments))})" if arguments else name
+case_text = call_text  # its earlier name
 
 
 def finite_runs_note(ir: SpecIR) -> list[Omission]:
@@ -139,7 +138,7 @@ class LassoCycle:
     def failure(self, arguments: tuple[Value, ...]) -> str:
         """Describe how the claim fails for these arguments; empty if it holds."""
         name, states, start = self.claim.name, self.trace.states, self.places.start
-        goal = case_text(name, arguments)
+        goal = call_text(name, arguments)
         true = [self.semantics.holds(name, state, arguments=arguments) for state in states]
         if self.claim.kind is PropertyKind.EVENTUALLY_ALWAYS and any(true[start:]):
             false = [at for at in self.places if not true[at]]
@@ -169,12 +168,17 @@ class LassoCycle:
                 reason = f"faults do not stop: the loop has {step_text(labels[0])}"
                 return LassoVerdict(False, reason)
         for fairness in self.fairness:
+            if (formula := self._formula(fairness)) and (unfair := formula.objection()):
+                return unfair
             for at, label, pause in self._passed_over(fairness):
                 if fairness.strong or pause is None:
-                    how = "stays enabled" if pause is None else "is enabled each time around"
-                    told = f"{step_text(label)} {how} and is never taken"
-                    reason = f"the run is not fair ({fairness.name}): {told}"
-                    return LassoVerdict(False, reason, neglected=(at, label))
+                    return _unfair(fairness, at, label, pause)
+        return None
+
+    def _formula(self, fairness: Fairness) -> _FairFormula | None:
+        semantics = self.semantics
+        if isinstance(semantics, FairnessSemantics) and semantics.has_formula(fairness.name):
+            return _FairFormula(self, fairness, semantics)
         return None
 
     def _passed_over(self, fairness: Fairness) -> Iterator[tuple[int, Label, int | None]]:
@@ -210,10 +214,9 @@ class LassoCycle:
             told += list(self._stand_ins(fairness, shown))[:1]
             if passed := next(self._passed_over(fairness), None):
                 _, label, pause = passed
-                told.append(
-                    f"{step_text(label)} is never taken, which weak fairness allows: "
-                    f"it is disabled in state {pause}"
-                )
+                told.append(_paused(label, pause))
+            if formula := self._formula(fairness):
+                told = list(formula.excuses())
             idle = f"none of its steps can change anything {where}"
             yield f"{fairness.name}: {'; '.join(told) or idle}"
         if not self.fairness:
@@ -226,3 +229,62 @@ class LassoCycle:
             yield "faults have stopped" + (": the loop needs none" if any(faults) else "")
         if self.claim.once is not None:
             yield f"{self.claim.once_name} holds {where}"
+
+
+class _FairFormula:
+    """A fairness on a loop, if states decide which steps meet it. Raises `Trapped`."""
+
+    def __init__(self, loop: LassoCycle, fairness: Fairness, semantics: FairnessSemantics) -> None:
+        self._loop = loop
+        self._fairness = fairness
+        self._cases_taken = partial(semantics.fairness_taken, fairness.name)
+        states = loop.trace.states
+        self._due = {
+            at: semantics.fairness_enabled(fairness.name, states[at]) for at in loop.places
+        }
+        moving = () if loop.trace.stops else loop.places
+        self._met = {at: self._cases_taken(states[at], states[at + 1]) for at in moving}
+
+    def _passed_over(self) -> Iterator[tuple[int, tuple[Value, ...], int | None]]:
+        """Yield untaken cases: a state that enables it, its arguments, a state that does not."""
+        met = {case for taken in self._met.values() for case in taken}
+        for at, due in self._due.items():
+            for case in (case for case in due if case not in met):
+                pauses = (other for other in self._due if case not in self._due[other])
+                yield at, case, next(pauses, None)
+
+    def _step(self, at: int, case: tuple[Value, ...]) -> Label | None:
+        """A step that would meet a case. The formula may allow some that the spec does not."""
+        state = self._loop.trace.states[at]
+        for step in self._loop.semantics.successors(state):
+            if not isinstance(step.target, Trap) and case in self._cases_taken(state, step.target):
+                return step.label
+        return None
+
+    def objection(self) -> LassoVerdict | None:
+        for at, case, pause in self._passed_over():
+            if self._fairness.strong or pause is None:
+                return _unfair(self._fairness, at, self._step(at, case), pause)
+        return None
+
+    def excuses(self) -> Iterator[str]:
+        labels = self._loop.trace.labels
+        if taken := dict.fromkeys(labels[at].action for at, met in self._met.items() if met):
+            yield f"the loop takes {', '.join(taken)}"
+        for at, case, pause in islice(self._passed_over(), 1):
+            yield _paused(self._step(at, case), pause)
+
+
+def _unfair(fairness: Fairness, at: int, label: Label | None, pause: int | None) -> LassoVerdict:
+    how = "stays enabled" if pause is None else "is enabled each time around"
+    reason = f"the run is not fair ({fairness.name}): {_owed(label)} {how} and is never taken"
+    return LassoVerdict(False, reason, neglected=None if label is None else (at, label))
+
+
+def _paused(label: Label | None, pause: int | None) -> str:
+    allowed = f"which weak fairness allows: it is disabled in state {pause}"
+    return f"{_owed(label)} is never taken, {allowed}"
+
+
+def _owed(label: Label | None) -> str:
+    return "its action" if label is None else step_text(label)

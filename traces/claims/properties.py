@@ -6,13 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from ...language.outline import judges_start
 from ...language.progress import cases
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Trap, Trapped
 from ...language.values.universe import Universe
+from ..formatting import call_text
 from ..trace import Trace
-from .lassos import case_text
 from .verification import fits
 
 
@@ -38,7 +39,7 @@ def property_values(
     for item in ir.properties:
         for arguments, _, _ in cases(item, universe):
             values = _of_property(item, arguments, semantics, states)
-            found.append(PropertyOnTrace(case_text(item.name, arguments), item.kind.value, values))
+            found.append(PropertyOnTrace(call_text(item.name, arguments), item.kind.value, values))
     for refinement in ir.refinements:
         steps = _of_refinement(refinement, semantics, universe, states)
         values = tuple(one if isinstance(one, bool) else None for one in steps)
@@ -67,7 +68,7 @@ def _of_property(
     values: list[bool | None] = []
     for index, state in enumerate(states):
         try:
-            if not item.kind.of_steps:
+            if not item.kind.of_steps or (index == 0 and judges_start(item)):
                 values.append(semantics.holds(item.name, state, arguments=arguments))
             elif index:
                 values.append(semantics.holds(item.name, states[index - 1], state))

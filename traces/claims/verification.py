@@ -11,7 +11,7 @@ from ...language.evaluation.evaluator import IREvaluator
 from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.ir.walk import state_read
-from ...language.outline import semantics_of
+from ...language.outline import judges_start, semantics_of
 from ...language.progress import cases
 from ...language.semantics import Semantics
 from ...language.values.core import State
@@ -77,6 +77,8 @@ def trapping_property(
     refinements: Sequence[Refinement],
     state: State,
     after: State | None = None,
+    *,
+    is_initial: bool = False,
 ) -> tuple[str, Trap] | None:
     """Find a property that traps in a state or, with `after`, on a step; return it with the trap.
 
@@ -86,7 +88,8 @@ def trapping_property(
     tries: list[tuple[str, Callable[[], object]]] = [
         (item.name, partial(semantics.holds, item.name, state, after))
         for item in properties
-        if item.kind.of_steps is (after is not None) and not item.kind.of_runs
+        if (item.kind.of_steps is (after is not None) and not item.kind.of_runs)
+        or (is_initial and judges_start(item))
     ]
     tries += [(one.name, partial(semantics.abstract, one.name, where)) for one in refinements]
     if after is None:
@@ -160,7 +163,11 @@ def _sometimes(subject: _TraceUnderCheck) -> ClaimVerdict:
 def _step(subject: _TraceUnderCheck, wanted: bool = False) -> ClaimVerdict:
     name = subject.name
     if len(subject.trace.states) < 2:
-        return ClaimVerdict(False, "the trace has no step")
+        if not any(claim.name == name for claim in filter(judges_start, subject.ir.properties)):
+            return ClaimVerdict(False, "the trace has no step")
+        if subject.semantics.holds(name, subject.last):
+            return ClaimVerdict(False, f"{name} allows the initial state")
+        return ClaimVerdict(True, f"{name} does not allow the initial state")
     holds = subject.semantics.holds(name, subject.trace.states[-2], subject.last)
     found = "holds on" if holds else "is violated by"
     return ClaimVerdict(holds is wanted, f"{name} {found} the last step")
@@ -213,8 +220,8 @@ def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
     ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
     search = partial(trapping_property, semantics, subject.universe, ir.properties, ir.refinements)
     found = search(states[-1])
-    if found is None and len(states) > 1:
-        found = search(*states[-2:])
+    if found is None:
+        found = search(*states[-2:]) if len(states) > 1 else search(states[0], is_initial=True)
     if found is None:
         return ClaimVerdict(False, "every property has a value in the last state")
     name, trap = found

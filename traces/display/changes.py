@@ -35,7 +35,7 @@ def field_text(field: str, why: Explanation | None, width: int = 0) -> Text:
 
 def changes_of(trace: Trace, step: int) -> tuple[FieldDiff, ...]:
     """The changes of a step, except those that the line about a process's move tells."""
-    found = tuple(state_edits(trace.named(step - 1), trace.named(step)))
+    found = tuple(state_edits(trace.shown(step - 1), trace.shown(step)))
     move = trace.move(step)
     if move is None:
         return found

@@ -16,7 +16,7 @@ from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
 from ...support.plurals import counted
 from ..claims.explanation import Explanation
-from ..formatting import move_text, record_name, show, show_briefly
+from ..formatting import move_text, place_text, record_name, show, show_briefly
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, why_lines
 from .contrasts import marked_first
@@ -137,15 +137,20 @@ class SequenceDiagram:
             elif number in texts:
                 style = self._style(number)
                 text = Text(texts[number], style)
-                first, *rest = _cell(text, notes(number), column, space)
+                told = [*self._place(number), *notes(number)]
+                first, *rest = _cell(text, told, column, space)
                 if rest and form is DetailLevel.CLIPPED:
-                    whole = Text("  ").join([text, Text("; ").join(notes(number))])
+                    whole = Text("  ").join([text, Text("; ").join(told)])
                     first = clipped(whole.split("\n")[0], space)
                     rest = []
                 lifelines = row, style.replace(STEP, "")
                 yield Text.assemble((f"{number:>3}  ", FAINT), lifelines, first)
                 yield from (Text(f"     {self._lifelines(down)}") + line for line in rest)
         yield from for_ever(trace)
+
+    def _place(self, number: int) -> list[Text]:
+        place = place_text(self._labels[number - 1])
+        return [Text(place, FAINT)] if place else []
 
     def _style(self, number: int) -> str:
         trace = self.trace
@@ -164,7 +169,7 @@ class SequenceDiagram:
             return event.text
         told = message_text(label, event)
         name = record_name(message)
-        if name.lower() in label.action.replace("_", "") and told != name:
+        if name and name.lower() in label.action.replace("_", "") and told != name:
             return label.action + told.removeprefix(name)
         return f"{label.action}({told})"
 
@@ -307,7 +312,7 @@ def _carried(trace: Trace) -> dict[str, tuple[str, ...]]:
             first[record_name(message)] = at, show(message)
     return {
         name: tuple(
-            f"{kind}(" for kind, (at, text) in first.items() if text in show(trace.named(at)[name])
+            f"{kind}(" for kind, (at, text) in first.items() if text in show(trace.shown(at)[name])
         )
         for name in trace.variables
     }
@@ -318,7 +323,7 @@ def _state(
 ) -> Iterator[Text]:
     """Some variables of a state, each on at most three lines."""
     yield Text(heading, style="bold")
-    values = {name: value for name, value in trace.named(index).items() if name in names}
+    values = {name: value for name, value in trace.shown(index).items() if name in names}
     size = max(map(len, values), default=0)
     for name, value in values.items():
         text = show(value) if len(show(value)) + size + 4 <= width else show_briefly(value)

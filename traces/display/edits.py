@@ -7,9 +7,10 @@ from difflib import SequenceMatcher
 
 from ...language.values.core import FrozenBag, Value
 from ...language.values.frozen_dicts import OrderedItems
+from ...language.values.tla import TlaFunction, TlaSequence, TlaValue, entries_of
 from ...language.values.tuples import is_row
 from ..differences import FieldDiff, differences
-from ..formatting import record_fields, record_name, show, sorted_values
+from ..formatting import part_name, record_fields, record_name, show, sorted_values
 from ..partial_states import IGNORE, Named
 
 _MOST_ALIGNED = 200
@@ -29,7 +30,9 @@ def edits(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
     """
     if before == after:
         return
-    if _is_dict(before) and _is_dict(after) and _keeps_order(before, after):
+    if isinstance(before, TlaValue):
+        yield from _in_tla(before, after, field)
+    elif _is_dict(before) and _is_dict(after) and _keeps_order(before, after):
         yield from _of_dict(before, after, field)
     elif _have_same_fields(before, after):
         for (name, old), (_, new) in zip(record_fields(before), record_fields(after), strict=True):
@@ -40,6 +43,21 @@ def edits(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
         yield from _of_range(before, after, range(len(before)), range(len(after)), field)
     else:
         yield from differences(before, after, field)
+
+
+def _in_tla(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
+    """Compare two values of a module, where a function may turn into a sequence."""
+    match before, after:
+        case TlaSequence(), TlaSequence():
+            yield from _of_list(before, after, field)
+        case TlaFunction() | TlaSequence(), TlaFunction() | TlaSequence():
+            yield from _of_dict(entries_of(before), entries_of(after), field)
+        case frozenset(), frozenset():
+            lost = tuple(show(element) for element in before if element not in after)
+            gained = tuple(show(element) for element in after if element not in before)
+            yield FieldDiff(field, lost, gained, elements=True)
+        case _ if after is not IGNORE:
+            yield FieldDiff(field, (show(before),), (show(after),))
 
 
 def _is_dict(value: Value) -> bool:
@@ -68,12 +86,12 @@ def _keeps_order(before: Value, after: Value) -> bool:
 def _of_dict(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
     for key in sorted_values(before):
         if key in after:
-            yield from edits(before[key], after[key], f"{field}[{show(key)}]")
+            yield from edits(before[key], after[key], part_name(field, before, key))
         else:
-            yield FieldDiff(f"{field}[{show(key)}]", (show(before[key]),), ())
+            yield FieldDiff(part_name(field, before, key), (show(before[key]),), ())
     for key in sorted_values(after):
         if key not in before and after[key] is not IGNORE:
-            yield FieldDiff(f"{field}[{show(key)}]", (), (show(after[key]),))
+            yield FieldDiff(part_name(field, after, key), (), (show(after[key]),))
 
 
 def _of_list(before: Sequence[Value], after: Sequence[Value], field: str) -> list[FieldDiff]:
@@ -111,8 +129,8 @@ def _of_range(
     before: Sequence[Value], after: Sequence[Value], old: range, new: range, field: str
 ) -> Iterator[FieldDiff]:
     for source, target in zip(old, new, strict=False):
-        yield from edits(before[source], after[target], f"{field}[{target}]")
+        yield from edits(before[source], after[target], part_name(field, after, target))
     for at in old[len(new) :]:
-        yield FieldDiff(f"{field}[{at}]", (show(before[at]),), ())
+        yield FieldDiff(part_name(field, before, at), (show(before[at]),), ())
     for at in new[len(old) :]:
-        yield FieldDiff(f"{field}[{at}]", (), (show(after[at]),))
+        yield FieldDiff(part_name(field, after, at), (), (show(after[at]),))

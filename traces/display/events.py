@@ -9,12 +9,13 @@ from dataclasses import dataclass, replace
 from ...language.ir.nodes import Kind
 from ...language.values.core import Node, Text, Value
 from ...language.values.labels import Label
+from ...language.values.tla import ModelNode, TlaRecord
 from ..formatting import is_record, record_fields, record_name, show, step_text
 from ..trace import Trace
 from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS
 from .messages import OF_MESSAGES, SENDERS, fields_of, sent_by
 from .messages import message_of as message_of
-from .numbered import with_named_nodes
+from .numbered import SELF, with_named_nodes
 
 SYSTEM = "system"
 """The process of a step that names none, until the roles of its spec are known."""
@@ -108,7 +109,7 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     """
     found = set()
     for label in labels:
-        found |= {value for _, value in label.parameters if type(value) is str}
+        found |= {value for name, value in label.parameters if type(value) is str or name == SELF}
         named = (*label.parameters, *fields_of(message_of(label)))
         found |= {v for name, v in named if name in SENDERS + RECEIVERS and isinstance(v, str)}
     return found
@@ -156,6 +157,13 @@ def message_text(label: Label, event: DiagramEvent) -> str:
         return str(dict(label.parameters).get(OPAQUE, label.action))
     ends = (event.source, event.target)
     numbers = [end.rpartition(" ")[2] for end in ends if end]
+    if isinstance(message, TlaRecord):
+        rest = TlaRecord(
+            (name, value)
+            for name, value in message.items()
+            if not (name in SENDERS + RECEIVERS and show(value) in numbers)
+        )
+        return show(rest or message)
     fields = [
         (name, show(value))
         for name, value in record_fields(message)
@@ -189,6 +197,8 @@ def _first(names: tuple[str, ...], nodes: dict[str, str]) -> str | None:
 
 
 def _is_node(value: Value, names: Container[str] | None) -> bool:
+    if isinstance(value, ModelNode):
+        return value.is_member
     if not isinstance(value, str):
         return isinstance(value, Node)
     return not isinstance(value, Text) if names is None else value in names

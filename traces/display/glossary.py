@@ -31,7 +31,7 @@ ANY_STEP = ""
 NUMBERED = "#"
 """The key of the name that parameters have whose numbers stand for processes."""
 
-RECEIVERS = ("to", "receiver", "destination", "recipient", "dest", "dst", "target")
+RECEIVERS = ("to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest")
 """The names of a message's field that holds its receiver. The first that it has counts."""
 
 OF_THE_NETWORK = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)

@@ -7,10 +7,11 @@ from collections.abc import Iterator, Mapping
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, Value
 from ...language.values.labels import Label
+from ...language.values.tla import TlaFunction, TlaSequence, entries_of
 from ..formatting import is_record, record_fields
 from ..trace import Trace
 
-SENDERS = ("source", "sender", "src", "origin", "from_", "frm")
+SENDERS = ("source", "sender", "src", "origin", "from_", "frm", "from", "msource")
 """The names of a message's field that holds its sender. The first that it has counts."""
 
 OF_MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
@@ -34,6 +35,13 @@ def _added(before: Value, after: Value) -> Iterator[Value]:
                 for old, new in zip(before, after, strict=True):
                     yield from () if is_record(new) else _added(old, new)
             yield from after[len(before) :]
+        case TlaFunction() | TlaSequence(), TlaFunction():
+            known = entries_of(before)
+            for key, value in after.items():
+                had = known.get(key, 0)
+                if type(value) is int and type(had) is int and value > had:  # It may be a bag.
+                    yield key
+                yield from _added(had, value)
         case Mapping(), Mapping():
             for key, value in after.items():
                 empty = type(value)() if type(value) in (tuple, frozenset) else None

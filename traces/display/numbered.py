@@ -14,6 +14,9 @@ from .edits import state_edits
 from .glossary import NUMBERED, OF_THE_NETWORK, RECEIVERS
 from .messages import OF_MESSAGES, SENDERS, fields_of, message_of, sent_by
 
+SELF = "self"
+"""The parameter that names the process in a step of PlusCal."""
+
 _ENDS = (*SENDERS, *RECEIVERS)
 _NODE = re.compile(
     r"(node|server|replica|peer|host|process|proc|pid|thread|worker|client|participant|acceptor"
@@ -106,6 +109,8 @@ class _NumberedNodes:
             return None
         if number in self._senders:
             return f"{self._noun} {self._senders[number]}"
+        if SELF in ints:
+            return f"{self._noun} {ints[SELF]}"
         for name, value in ints.items():
             noun = _NODE.fullmatch(name)
             if noun and not self._has_messages:

@@ -11,10 +11,11 @@ from rich.segment import Segment
 from rich.text import Text
 
 from ...language.ir.nodes import Kind
+from ...language.values.labels import Label
 from ...support.escaping import plain
 from ...support.plurals import counted
 from ..claims.explanation import Explanation
-from ..formatting import move_text, show, show_briefly, step_text
+from ..formatting import move_text, place_text, show, show_briefly, step_text
 from ..trace import Trace
 from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of, field_text, why_lines
 from .contrasts import marked_first
@@ -135,33 +136,35 @@ def _steps(
     yield Text("a state" if anywhere else "initial state", style=STEP)
     yield from output(0)
     width = max((len(name) for name in trace.variables), default=0)
-    for name, value in trace.named(0).items():
+    for name, value in trace.shown(0).items():
         yield Text(f"  {name:<{width}}  {show(value)}")
     gaps = {} if full else usual_gaps(trace)
     skipped = {step for gap in gaps.values() for step in gap}
     for index, label in enumerate(trace.labels, start=1):
         if index in gaps:
             yield left_out(gaps[index], f"; the trace file has them. After step {index}:")
-            for name, value in trace.named(index).items():
+            for name, value in trace.shown(index).items():
                 yield Text(f"       {name:<{width}}  {show_briefly(value)}")
         if index in skipped:
             continue
         if index - 1 == trace.loop:
             yield Text("the loop", style=BAD)
-        yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _kind(label.kind))
+        yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _about(label))
         yield from _move(trace, index)
         yield from output(index)
         yield from _changes(trace, index, full, why)
     if ended := failure(trace):
-        yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step_text(ended[0]), BAD))
+        place = f"  {place_text(ended[0])}".rstrip(), FAINT
+        yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step_text(ended[0]), BAD), place)
         yield from _move(trace, len(trace))
         yield from output(len(trace))
         yield Text(f"     {ended[1]}", style=BAD)
     yield from for_ever(trace)
 
 
-def _kind(kind: Kind) -> Text:
-    return Text("" if kind is Kind.INTERNAL else f"  {kind.value}", style=FAINT)
+def _about(label: Label) -> Text:
+    kind = "" if label.kind is Kind.INTERNAL else f"  {label.kind.value}"
+    return Text(f"{kind}  {place_text(label)}".rstrip(), style=FAINT)
 
 
 def _move(trace: Trace, index: int) -> Iterator[Text]:
@@ -170,7 +173,7 @@ def _move(trace: Trace, index: int) -> Iterator[Text]:
 
 
 def _changes(trace: Trace, index: int, full: bool, why: Explanation | None) -> Iterator[Text]:
-    before, after = trace.named(index - 1), trace.named(index)
+    before, after = trace.shown(index - 1), trace.shown(index)
     found = marked_first(changes_of(trace, index), why)
     width = max((len(one.field) for one in found), default=0)
     for one in found:

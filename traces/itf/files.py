@@ -17,12 +17,15 @@ from ...language.ir.nodes import Action, Kind, SpecIR
 from ...language.outline import SpecOutline
 from ...language.values.core import State
 from ...language.values.labels import Label
+from ...language.values.tla import TlaValues
 from ...language.values.universe import Universe
+from ...support.omissions import SourceLine
 from ...support.passwords import without_passwords
 from ...support.system import sync
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
 from .processes import encode_processes
+from .tla_values import MODEL_VALUES, TlaCodec, codec_of, model_values
 from .values import Json, ValueCodec, fail
 from .var_types import apalache_type
 
@@ -38,7 +41,7 @@ def write(trace: Trace, path: str | Path, ir: SpecIR, universe: Universe) -> Non
 
 def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
     """The ITF document of a trace of the spec `ir`."""
-    codec = ValueCodec(universe)
+    codec = codec_of(universe)
     types = [ir.variable(name).type for name in trace.variables]
     states = []
     for index, state in enumerate(trace.states):
@@ -49,6 +52,8 @@ def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
         values = {name: codec.encode(value, kind) for name, value, kind in rows}
         states.append({"#meta": about} | values)
     document: dict[str, Json] = {"#meta": _encode_meta(trace.meta, ir, codec)}
+    if universe.of_tla:
+        document["#meta"][MODEL_VALUES] = model_values(universe)
     document["vars"] = list(trace.variables)
     document["states"] = states
     if trace.loop is not None:
@@ -165,7 +170,7 @@ def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
     """The trace in a document of the spec `ir`; raises TraceError."""
     header = document.required_header()
     require_variables(document, ir)
-    codec = ValueCodec(universe)
+    codec = codec_of(universe)
     states = [
         _decode_state(state, f"{document.path}: state {index}", ir, codec)
         for index, state in enumerate(document.states)
@@ -224,6 +229,8 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
         action = _action(ir, name)
     except TraceError as error:
         raise TraceError(f"{where}, action: {error}") from None
+    if isinstance(codec, TlaCodec):
+        return _label_of_module(about, where, action, codec)
     kind = about.get("kind", action.kind.value)
     if kind != action.kind.value:
         raise fail(f"{where}, kind", f"{action.kind.value!r}, the kind of {name}", kind)
@@ -245,3 +252,20 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
         raise fail(f"{where}, choices", "an array", choices)
     chosen = tuple(codec.recognise(choice, f"{where}, choices") for choice in choices)
     return Label(name, Kind(kind), parameters, chosen)
+
+
+def _label_of_module(
+    about: Mapping[str, Json], where: str, action: Action, codec: TlaCodec
+) -> Label:
+    """A step that fails may lack arguments. Its kind is what the manifest says today."""
+    given = object_at(about.get("parameters", {}), f"{where}, parameters")
+    known = action.parameters[: len(given)]
+    if set(given) != {parameter.name for parameter in known}:
+        allowed = ", ".join(parameter.name for parameter in action.parameters) or "no parameters"
+        raise fail(f"{where}, parameters of {action.name}", allowed, given)
+    parameters = TlaValues(
+        (parameter.name, codec.decode(given[parameter.name], parameter.type, where))
+        for parameter in known
+    )
+    place = SourceLine(action.span.file, action.span.line) if action.span else None
+    return Label(action.name, action.kind, parameters, place=place)

@@ -28,6 +28,8 @@ _LENDERS = 500
 
 def needs_retaking(document: ItfDocument, instance: Instance) -> bool:
     """True if the states of a document may be those of the instance in another form."""
+    if instance.universe.of_tla:
+        return False
     if is_untyped(document) is instance.compiled:
         return True
     return bool(instance.processes) and {*document.variables} != {*_names(instance)}

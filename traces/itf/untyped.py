@@ -6,15 +6,18 @@ Quint and Apalache write ITF too. Such a trace can be looked at, but not replaye
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.labels import Label
+from ...language.values.tla import TlaValues
 from ...support.escaping import plain
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show, sorted_values
 from ..trace import Trace, TraceError, TraceMeta
 from .document import ItfDocument, object_at
 from .files import is_untyped
+from .tla_values import MODEL_VALUES, TlaCodec, stored_universe
 from .values import FLOAT, Json, fail, integer, pairs, payload, without_payload
 
 QUINT_ACTION = "mbt::actionTaken"
@@ -29,14 +32,21 @@ def as_trace(document: ItfDocument) -> Trace:
     step is called `step`. Raises TraceError for invalid ITF.
     """
     try:
-        return _as_trace(document)
+        if MODEL_VALUES in document.meta:
+            return _of_module(document)
+        return _as_trace(document, _described if is_untyped(document) else untyped)
     except RecursionError:
         raise TraceError(f"{document.path}: values nested too deeply") from None
 
 
-def _as_trace(document: ItfDocument) -> Trace:
+def _of_module(document: ItfDocument) -> Trace:
+    trace = _as_trace(document, TlaCodec(stored_universe(document)).recognise)
+    labels = (replace(label, parameters=TlaValues(label.parameters)) for label in trace.labels)
+    return replace(trace, states=tuple(map(TlaValues, trace.states)), labels=tuple(labels))
+
+
+def _as_trace(document: ItfDocument, decode: Callable[[Json, str], Value]) -> Trace:
     names = tuple(n for n in document.variables if n not in (QUINT_ACTION, QUINT_PICKS))
-    decode = _described if is_untyped(document) else untyped
     states = tuple(
         tuple(decode(state[name], f"{document.path}: state {index}, {name}") for name in names)
         for index, state in enumerate(document.states)
