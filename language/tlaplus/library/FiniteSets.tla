@@ -1,0 +1,4 @@
+---- MODULE FiniteSets ----
+\* The sizes of sets.
+CONSTANTS IsFiniteSet(_), Cardinality(_)
+====

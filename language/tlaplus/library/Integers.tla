@@ -1,0 +1,5 @@
+---- MODULE Integers ----
+\* Negative numbers.
+EXTENDS Naturals
+CONSTANTS Int, -. _
+====

@@ -1,0 +1,3 @@
+---- MODULE TLAPS ----
+\* Only proofs use the names of the provers, and proofs are skipped.
+====

@@ -1,0 +1,1 @@
+"""The standard modules and the commonly used CommunityModules, written in TLA+."""

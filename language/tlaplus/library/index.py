@@ -1,0 +1,54 @@
+"""Finds the modules of the library, and describes their primitives.
+
+A module declares a primitive as a `CONSTANT`. The evaluator has those that are not `REFUSED`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cache
+from pathlib import Path
+
+PARAMETER_ARITIES: Mapping[str, tuple[int, ...]] = {
+    "SelectSeq": (0, 1),
+    "FoldLeft": (2, 0, 0),
+    "DotDiGraph": (0, 1, 1),
+}
+"""The primitives that take operators, which the declaration of a constant cannot say."""
+
+_NAMES_BY_REASON = {
+    "it is random, so a check could not be repeated": (
+        "RandomElement RandomSubset RandomSetOfSubsets RandomSubsetSet TestRandomSetOfSubsets"
+    ),
+    "it runs another program": "IOExec IOEnvExec IOExecTemplate IOEnvExecTemplate",
+    "it reads a file": (
+        "IODeserialize Deserialize JsonDeserialize ndJsonDeserialize CSVRead CSVRecords"
+    ),
+    "it writes a file": (
+        "IOSerialize Serialize JsonSerialize ndJsonSerialize CSVWrite CSVWriteRecord SVGSerialize"
+    ),
+    "it reads the environment": "IOEnv",
+    "it reads the clock": "JavaTime",
+    "it asks the user": "PickSuccessor",
+    "it keeps values outside the state": "TLCSet TLCGetOrDefault TLCDefer",
+    "it depends on the path that a search took": (
+        "Trace CounterExample ToTrace _TETrace _TEPosition"
+    ),
+    "it needs real numbers": "Real Infinity / RTBound RTnow ChiSquare",
+    "only Apalache gives it a value": "Gen",
+    "only TLC's Java code gives it a value": (
+        "Any AssertError TLCModelValue TLCFP TLCEvalDefinition ToJson ToJsonArray ToJsonObject "
+        "DotDiGraph SVGElemToString NodeOfRingNetwork NodesOfDirectedMultiGraph"
+    ),
+}
+
+REFUSED: Mapping[str, str] = {
+    name: reason for reason, names in _NAMES_BY_REASON.items() for name in names.split()
+}
+"""The primitives that cannot be evaluated, each with the reason."""
+
+
+@cache
+def module_paths() -> Mapping[str, Path]:
+    """The file of each module, by its name."""
+    return {path.stem: path for path in sorted(Path(__file__).parent.glob("*.tla"))}
