@@ -1,0 +1,1 @@
+"""Takes the formulas that a configuration names apart into actions, claims and fairness."""

@@ -1,0 +1,291 @@
+"""Makes a specification of the formulas that a configuration names."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from ...base.diagnostics import Code, Diagnostic, DiagnosticSink, SpecErrors
+from ...base.kinds import PropertyKind, SourceSpan
+from ..core.specification import (
+    Cases,
+    Claim,
+    ConfiguredModule,
+    Fairness,
+    Specification,
+    UncheckedFormula,
+)
+from ..core.terms import Builtin, Call, Definition, Literal, Term, subterms
+from ..core.uses import Level, UseTable
+from ..core.values import FALSE, TRUE, Value
+from ..evaluation.errors import EvaluationError
+from ..evaluation.evaluator import Evaluator
+from .actions import actions_of
+from .naming import unique
+from .permutations import group_of
+from .refusals import refuse_effects
+from .rewriting import AND, applied, call_of, joined
+from .temporal import Conjunct, Form, conjuncts_of
+
+_PROGRESS = {
+    Form.EVENTUALLY: PropertyKind.EVENTUALLY,
+    Form.ALWAYS_EVENTUALLY: PropertyKind.ALWAYS_EVENTUALLY,
+    Form.EVENTUALLY_ALWAYS: PropertyKind.EVENTUALLY_ALWAYS,
+}
+_SAFETY = Form.INITIALLY, Form.ALWAYS, Form.STEP
+_FAIRNESS = Form.WEAK_FAIRNESS, Form.STRONG_FAIRNESS
+_LEVELS = {
+    Level.STATE: "depends on a variable",
+    Level.ACTION: "has a primed variable",
+    Level.TEMPORAL: "is a temporal formula",
+}
+
+_OTHER_FORM = "the formula is none of []P, [][A]_v, <>P, []<>P, <>[]P and P ~> Q"
+_CLAIMED_FAIRNESS = "WF and SF can be assumed, but not checked"
+_OTHER_CONJUNCT = "a temporal conjunct of the specification is none of [][Next]_v, WF and SF"
+_POSTCONDITION = "a POSTCONDITION is not evaluated"
+
+
+def specification_of(module: ConfiguredModule, evaluator: Evaluator) -> Specification:
+    """Check the assumptions of a module, and take its formulas apart. Raises SpecErrors."""
+    return _Reader(module, evaluator).specification()
+
+
+def _error(code: Code, message: str, span: SourceSpan, advice: str = "") -> SpecErrors:
+    return SpecErrors([Diagnostic(code, message, span, advice)])
+
+
+class _Reader:
+    def __init__(self, module: ConfiguredModule, evaluator: Evaluator) -> None:
+        self._module = module
+        self._evaluator = evaluator
+        self._uses = UseTable()
+        self._fairness: list[Fairness] = []
+        self._unchecked: list[UncheckedFormula] = []
+        self._unknown: list[Conjunct] = []
+        """The conjuncts of the specification that the search does not follow."""
+
+    def specification(self) -> Specification:
+        module = self._module
+        self._check_statements()
+        for assumption in module.assumptions:
+            self._check_assumption(assumption)
+        for definition in module.postconditions:
+            self._leave_unchecked(definition, _POSTCONDITION, definition.span)
+        behaviour = self._behaviour()
+        if behaviour is None:
+            return Specification(module, None, (), unchecked=tuple(self._unchecked))
+        init, relation = behaviour
+        claims = self._claims()
+        names = unique([fairness.name for fairness in self._fairness])
+        named = zip(self._fairness, names, strict=True)
+        found = Specification(
+            module,
+            init,
+            actions_of(relation, self._uses),
+            claims=claims,
+            fairness=tuple(replace(fairness, name=name) for fairness, name in named),
+            unchecked=tuple(dict.fromkeys(self._unchecked)),
+            constraint=_all_of(module.constraints),
+            action_constraint=_all_of(module.action_constraints),
+            view=module.view and call_of(module.view),
+        )
+        if module.symmetry is not None:
+            generators = self._value(call_of(module.symmetry))
+            found = replace(found, symmetry=group_of(generators, module.symmetry, module.order))
+        for conjunct in self._unknown:
+            if conjunct.form is Form.ALWAYS:
+                found = _confined(found, conjunct.for_all_cases())
+        return found
+
+    def _check_statements(self) -> None:
+        """Refuse effects, and formulas of a higher level than their statement allows."""
+        module = self._module
+        statements: list[tuple[str, Level, Sequence[Definition | None]]] = [
+            ("SPECIFICATION", Level.TEMPORAL, [module.specification]),
+            ("PROPERTY", Level.TEMPORAL, module.properties),
+            ("INIT", Level.STATE, [module.init]),
+            ("NEXT", Level.ACTION, [module.next]),
+            ("INVARIANT", Level.STATE, module.invariants),
+            ("CONSTRAINT", Level.STATE, module.constraints),
+            ("ACTION_CONSTRAINT", Level.ACTION, module.action_constraints),
+            ("VIEW", Level.STATE, [module.view]),
+            ("SYMMETRY", Level.CONSTANT, [module.symmetry]),
+        ]
+        sink = DiagnosticSink()
+        roots = list(module.assumptions)
+        for keyword, highest, definitions in statements:
+            for definition in filter(None, definitions):
+                roots.append(call_of(definition))
+                level = self._uses.of_definition(definition).level
+                if level > highest:
+                    message = f"{definition.name} {_LEVELS[level]}, which {keyword} does not allow"
+                    advice = "list formulas such as []P and [][A]_v under PROPERTY"
+                    advice = advice if keyword == "INVARIANT" else ""
+                    sink.error(Code.DECLARATION, message, definition.span, advice)
+        refuse_effects(roots, sink)
+        sink.raise_if_any()
+
+    def _check_assumption(self, assumption: Term) -> None:
+        match assumption:
+            case Builtin("/\\"):
+                for conjunct in assumption.arguments:
+                    self._check_assumption(conjunct)
+                return
+            case Call(definition, ()) if isinstance(definition.body, Builtin):
+                if not definition.is_recursive:
+                    self._check_assumption(definition.body)
+                    return
+        if level := self._uses.of(assumption).level:
+            raise _error(Code.DECLARATION, f"the assumption {_LEVELS[level]}", assumption.span)
+        value = self._value(assumption)
+        if value is FALSE:
+            advice = "give the constants values that satisfy it"
+            raise _error(Code.DEFAULT, "the assumption is false", assumption.span, advice)
+        if value is not TRUE:
+            raise _error(Code.TYPE, "the assumption is neither TRUE nor FALSE", assumption.span)
+
+    def _value(self, term: Term) -> Value:
+        try:
+            return self._evaluator.constant(term)
+        except EvaluationError as error:
+            raise _error(Code.FAILURE, error.message, error.span or term.span) from None
+
+    def _leave_unchecked(self, source: Definition, reason: str, span: SourceSpan) -> None:
+        self._unchecked.append(UncheckedFormula(source.name, reason, span))
+
+    def _conjuncts(self, definition: Definition) -> Iterator[tuple[Conjunct, Cases]]:
+        """The conjuncts of a formula, without those that its constants switch off."""
+        for conjunct in conjuncts_of(call_of(definition), self._uses):
+            if not conjunct.scopes:
+                yield conjunct, Cases()
+            elif values := self._module.order.sorted(self._value(conjunct.set_of_cases())):
+                yield conjunct, Cases(conjunct.names, tuple(values))
+
+    def _behaviour(self) -> tuple[Term, Term] | None:
+        """The initial predicate and the next-state relation, if the configuration has them."""
+        module = self._module
+        if module.specification is not None:
+            return self._taken_apart(module.specification)
+        if module.init and module.next:
+            return call_of(module.init), call_of(module.next)
+        for named in filter(
+            None, (module.init, module.next, *module.invariants, *module.properties)
+        ):
+            message = f"the configuration names {named.name}, but no behaviour"
+            advice = "give it a SPECIFICATION, or both INIT and NEXT"
+            raise _error(Code.DECLARATION, message, named.span, advice)
+        return None
+
+    def _taken_apart(self, definition: Definition) -> tuple[Term, Term]:
+        starts: list[Term] = []
+        relations: list[Term] = []
+        for conjunct, cases in self._conjuncts(definition):
+            term = conjunct.term
+            if conjunct.form is Form.INITIALLY:
+                whole = conjunct.for_all_cases() if cases.names else conjunct.for_one_case(term)
+                starts.append(whole)
+            elif conjunct.form is Form.STEP:
+                if relations or cases.names:
+                    message = f"{definition.name} has more than one next-state relation"
+                    advice = "join them in one [][Next]_vars"
+                    raise _error(Code.DECLARATION, message, conjunct.span, advice)
+                action, _ = subterms(term)
+                relations.append(conjunct.for_one_case(action))
+            elif conjunct.form in _FAIRNESS:
+                self._fairness.append(_fairness_of(conjunct, cases))
+            else:
+                self._unknown.append(conjunct)
+                self._leave_unchecked(definition, _OTHER_CONJUNCT, conjunct.span)
+        if not (starts and relations):
+            missing = "initial predicate" if relations else "conjunct of the form [][Next]_vars"
+            message = f"the specification {definition.name} has no {missing}"
+            advice = "write it as Init /\\ [][Next]_vars"
+            raise _error(Code.DECLARATION, message, definition.span, advice)
+        return joined(AND, starts), relations[0]
+
+    def _claims(self) -> tuple[Claim, ...]:
+        claims = [
+            Claim(source.name, source.name, PropertyKind.ALWAYS, call_of(source), source.span)
+            for source in dict.fromkeys(self._module.invariants)
+        ]
+        for source in dict.fromkeys(self._module.properties):
+            parts = self._parts_of(source)
+            for number, part in enumerate(parts, 1):
+                name = source.name if len(parts) == 1 else f"{source.name}_{number}"
+                claims.append(replace(part, name=name))
+        named = zip(claims, unique([claim.name for claim in claims]), strict=True)
+        return tuple(replace(claim, name=name) for claim, name in named)
+
+    def _parts_of(self, source: Definition) -> list[Claim]:
+        """One claim for all the safety in a property, and one for each formula of progress."""
+        conjuncts = list(self._conjuncts(source))
+        safety = [conjunct for conjunct, _ in conjuncts if conjunct.form in _SAFETY]
+        claims = [_safety_claim(source, safety)] if safety or not conjuncts else []
+        for conjunct, cases in conjuncts:
+            if conjunct.form in _FAIRNESS:
+                self._leave_unchecked(source, _CLAIMED_FAIRNESS, conjunct.span)
+            elif conjunct.form is Form.OTHER:
+                self._leave_unchecked(source, _OTHER_FORM, conjunct.span)
+            elif conjunct.form in _PROGRESS and self._unknown:
+                self._leave_unchecked(source, _OTHER_CONJUNCT, self._unknown[0].span)
+            elif conjunct.form in _PROGRESS:
+                claims.append(_progress_claim(source, conjunct, cases))
+        return claims
+
+
+def _all_of(definitions: Sequence[Definition]) -> Term | None:
+    return joined(AND, list(map(call_of, definitions))) if definitions else None
+
+
+def _fairness_of(conjunct: Conjunct, cases: Cases) -> Fairness:
+    action, _ = subterms(conjunct.term)
+    name = action.definition.name if isinstance(action, Call) else f"line_{conjunct.span.line}"
+    return Fairness(
+        conjunct.form.value + name.replace("!", "_"),
+        conjunct.form is Form.STRONG_FAIRNESS,
+        conjunct.for_one_case(conjunct.term),
+        conjunct.span,
+        cases,
+    )
+
+
+def _safety_claim(source: Definition, conjuncts: Sequence[Conjunct]) -> Claim:
+    starts, always, steps = (
+        [conjunct.for_all_cases() for conjunct in conjuncts if conjunct.form is form]
+        for form in _SAFETY
+    )
+    trivial = [Literal(TRUE, source.span)]
+    if not (starts or steps):
+        invariant = joined(AND, always or trivial)
+        return Claim(source.name, source.name, PropertyKind.ALWAYS, invariant, source.span)
+    starts += always
+    steps += [applied("'", predicate) for predicate in always]
+    step = joined(AND, steps or trivial)
+    initially = joined(AND, starts) if starts else None
+    return Claim(source.name, source.name, PropertyKind.STEP, step, source.span, None, initially)
+
+
+def _progress_claim(source: Definition, conjunct: Conjunct, cases: Cases) -> Claim:
+    return Claim(
+        source.name,
+        source.name,
+        PropertyKind.LEADS_TO if conjunct.when else _PROGRESS[conjunct.form],
+        conjunct.for_one_case(conjunct.term),
+        conjunct.span,
+        when=conjunct.when and conjunct.for_one_case(conjunct.when),
+        cases=cases,
+    )
+
+
+def _confined(specification: Specification, condition: Term) -> Specification:
+    """Keep the claims from failing in runs that a conjunct `[]P` of the specification excludes."""
+    claims = []
+    for claim in specification.claims:
+        reached = applied("'", condition) if claim.kind.of_steps else condition
+        predicate = applied("=>", reached, claim.predicate)
+        initially = claim.initially and applied("=>", condition, claim.initially)
+        claims.append(replace(claim, predicate=predicate, initially=initially))
+    earlier = specification.constraint
+    constraint = applied(AND, earlier, condition) if earlier else condition
+    return replace(specification, claims=tuple(claims), constraint=constraint)

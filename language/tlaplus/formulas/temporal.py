@@ -1,0 +1,218 @@
+"""Reads a temporal formula as a conjunction of the forms that the engines can check."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum
+
+from ...base.kinds import SourceSpan
+from ..core import terms
+from ..core.terms import Binder, Binding, Builtin, Call, Let, Name, Term
+from ..core.uses import Level, UseTable
+from .rewriting import AND, OR, applied, copied, joined, negated, operands, unfolded
+
+
+class Form(Enum):
+    """The temporal operators around a predicate or an action."""
+
+    INITIALLY = "P"
+    ALWAYS = "[]P"
+    EVENTUALLY = "<>P"
+    ALWAYS_EVENTUALLY = "[]<>P"
+    EVENTUALLY_ALWAYS = "<>[]P"
+    STEP = "[][A]_v"
+    WEAK_FAIRNESS = "WF_"
+    STRONG_FAIRNESS = "SF_"
+    OTHER = "other"
+
+
+_DISTRIBUTIVE = Form.INITIALLY, Form.ALWAYS, Form.EVENTUALLY_ALWAYS
+_DUALS = {AND: OR, OR: AND, "[]": "<>", "<>": "[]"}
+
+
+@dataclass(frozen=True)
+class Guard:
+    """A constant condition on a formula."""
+
+    condition: Term
+
+
+@dataclass(frozen=True)
+class Conjunct:
+    r"""A `term` under the operators of a `form`, and inside `scopes` of `\A`, `LET` and guards.
+
+    With `when`, the form is that of `[](when => ...)`.
+    """
+
+    term: Term
+    span: SourceSpan
+    form: Form = Form.INITIALLY
+    scopes: tuple[Binding | Let | Guard, ...] = ()
+    when: Term | None = None
+
+    @property
+    def names(self) -> tuple[Name, ...]:
+        r"""The names that `\A` binds."""
+        bindings = (scope for scope in self.scopes if isinstance(scope, Binding))
+        return tuple(name for scope in bindings for bound in scope.bounds for name in bound.names)
+
+    def for_one_case(self, term: Term) -> Term:
+        """A term with the local definitions around it. The `names` stay free."""
+        for scope in reversed(self.scopes):
+            if isinstance(scope, Let):
+                term = replace(scope, body=term)
+        return copied(term)
+
+    def for_all_cases(self) -> Term:
+        """The `term` with all its scopes around it."""
+        term = applied("=>", self.when, self.term) if self.when else self.term
+        for scope in reversed(self.scopes):
+            if isinstance(scope, Guard):
+                term = applied("=>", scope.condition, term)
+            else:
+                term = replace(scope, body=term)
+        return copied(term)
+
+    def set_of_cases(self) -> Term:
+        """The set of the tuples of values for the `names` that satisfy the guards."""
+        span = self.span
+        references = tuple(terms.Reference(name, (), span) for name in self.names)
+        term = applied("set", Builtin("tuple", references, span))
+        for scope in reversed(self.scopes):
+            if isinstance(scope, Guard):
+                term = terms.Case(((scope.condition, term),), Builtin("set", (), span), span)
+            elif isinstance(scope, Let):
+                term = replace(scope, body=term)
+            else:
+                term = applied("UNION", replace(scope, binder=Binder.IMAGE, body=term))
+        return copied(term)
+
+    def at(self, term: Term, *scopes: Binding | Let | Guard) -> Conjunct:
+        """The conjunct of an inner term. Its place is that of its outermost temporal operator."""
+        span = term.span if self.form is Form.INITIALLY else self.span
+        return replace(self, term=term, span=span, scopes=self.scopes + scopes)
+
+
+def conjuncts_of(formula: Term, uses: UseTable) -> Iterator[Conjunct]:
+    """The conjuncts of a formula, in the order of the text."""
+    waiting = [Conjunct(formula, formula.span)]
+    while waiting:
+        conjunct = waiting.pop()
+        if uses.of(conjunct.term).level <= Level.STATE:
+            yield conjunct
+        elif parts := _parts(conjunct, uses):
+            waiting += reversed(parts)
+        else:
+            yield _of_action(conjunct)
+
+
+def _of_action(conjunct: Conjunct) -> Conjunct:
+    match conjunct.form, conjunct.term:
+        case Form.ALWAYS, Builtin("[]_") if conjunct.when is None:
+            return replace(conjunct, form=Form.STEP)
+        case Form.INITIALLY | Form.ALWAYS, Builtin("WF_" | "SF_") as term if conjunct.when is None:
+            return replace(conjunct, form=Form(term.name), term=replace(term, name="<<>>_"))
+    return replace(conjunct, form=Form.OTHER)
+
+
+def _parts(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
+    """Simpler conjuncts that mean the same, or none."""
+    term = conjunct.term
+    if simpler := _rewritten(term):
+        return [conjunct.at(simpler)]
+    match term:
+        case Let():
+            return [conjunct.at(term.body, term)]
+        case Builtin("/\\") if conjunct.form in _DISTRIBUTIVE:
+            return [conjunct.at(part) for part in term.arguments]
+        case Binding(Binder.FORALL) if conjunct.form in _DISTRIBUTIVE and _is_fixed(term, uses):
+            return [conjunct.at(term.body, term)]
+        case Builtin("[]", (inner,)) if conjunct.when is None:
+            is_first = conjunct.form in (Form.INITIALLY, Form.ALWAYS)
+            form = Form.ALWAYS if is_first else Form.EVENTUALLY_ALWAYS
+            return [replace(conjunct, term=inner, form=form)]
+        case Builtin("<>", (inner,)):
+            is_first = conjunct.form in (Form.INITIALLY, Form.EVENTUALLY)
+            form = Form.EVENTUALLY if is_first else Form.ALWAYS_EVENTUALLY
+            return [replace(conjunct, term=inner, form=form)]
+        case Builtin("\\/") | Binding(Binder.EXISTS):
+            return _guarded(conjunct, uses) or _gathered(conjunct, uses)
+    return []
+
+
+def _is_fixed(binding: Binding, uses: UseTable) -> bool:
+    domains = [bound.domain for bound in binding.bounds]
+    return all(domain and uses.of(domain).level is Level.CONSTANT for domain in domains)
+
+
+def _guarded(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
+    """Turn a disjunct that is not temporal into a condition on the others."""
+    disjuncts = operands(OR, conjunct.term)
+    for at, disjunct in enumerate(disjuncts):
+        level = uses.of(disjunct).level
+        others = disjuncts[:at] + disjuncts[at + 1 :]
+        condition = negated(disjunct)
+        if level is Level.CONSTANT:
+            return [conjunct.at(joined(OR, others), Guard(condition))]
+        if level is Level.STATE and conjunct.form is Form.ALWAYS:
+            when = applied(AND, conjunct.when, condition) if conjunct.when else condition
+            return [replace(conjunct, term=joined(OR, others), when=when)]
+    return []
+
+
+def _gathered(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
+    r"""Read `<>P \/ <>Q` as `<>(P \/ Q)`, and likewise with `[]<>` or `\E`."""
+    opposites = list(conjuncts_of(negated(conjunct.term), uses))
+    forms = {opposite.form for opposite in opposites}
+    if forms not in ({Form.ALWAYS}, {Form.EVENTUALLY_ALWAYS}):
+        return []
+    never = joined(AND, [opposite.for_all_cases() for opposite in opposites])
+    goal = applied("<>", negated(never))
+    return [replace(conjunct, term=goal if Form.ALWAYS in forms else applied("[]", goal))]
+
+
+def _rewritten(term: Term) -> Term | None:
+    """An equivalent term with a more basic operator at its top, if there is one."""
+    match term:
+        case Call() if not term.definition.is_recursive:
+            return unfolded(term)
+        case Builtin("/\\" | "\\/", (only,)):
+            return only
+        case Builtin("=>", (condition, result)):
+            return Builtin(OR, (negated(condition), result), term.span)
+        case Builtin("~>", (condition, goal)):
+            return Builtin("[]", (applied("=>", condition, applied("<>", goal)),), term.span)
+        case terms.Case():
+            return _implications(term.arms, term.other)
+        case Builtin("~", (inner,)):
+            return _opposite(inner)
+    return None
+
+
+def _implications(arms: Sequence[tuple[Term, Term]], other: Term | None) -> Term:
+    (condition, result), *later = arms
+    rest = _implications(later, other) if later else other
+    if rest is None:
+        # A CASE without a true condition is an error, which the guard has to keep.
+        condition = terms.Case(((condition, condition),), None, condition.span)
+        return applied("=>", condition, result)
+    return applied(AND, applied("=>", condition, result), applied(OR, condition, rest))
+
+
+def _opposite(term: Term) -> Term | None:
+    """The negation of a term, moved one level inwards."""
+    match term:
+        case Builtin("~", (inner,)):
+            return inner
+        case Builtin(name) if name in _DUALS:
+            return Builtin(_DUALS[name], tuple(map(negated, term.arguments)), term.span)
+        case Builtin("<<>>_", (action, subscript)):
+            return Builtin("[]_", (negated(action), subscript), term.span)
+        case Binding(Binder.FORALL | Binder.EXISTS):
+            dual = Binder.EXISTS if term.binder is Binder.FORALL else Binder.FORALL
+            return replace(term, binder=dual, body=negated(term.body))
+        case Let():
+            return replace(term, body=negated(term.body))
+    simpler = _rewritten(term)
+    return simpler and negated(simpler)
