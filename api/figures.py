@@ -63,7 +63,7 @@ def trace_figure(
     """A trace to step through. `lane` is the code's run along it, and `cause` has its lines."""
     from ..reports.counterexample import counterexample
 
-    title = ": ".join(filter(None, (model.spec.__name__, trace.meta.property)))
+    title = ": ".join(filter(None, (model.spec_name, trace.meta.property)))
     if len(trace) > MOST_STEPS:
         steps = enumerate(trace.labels, start=1)
         return Figure(title, [f"{number}. {step_text(label)}" for number, label in steps])
@@ -84,7 +84,7 @@ def node_figures(test: NodeSummary, model: Model, instance: Instance) -> Iterato
 
     for first in test.failures[:1]:
         shown = run_of_nodes(first.trace, test.hosts, first.why)
-        yield _stepper(f"{model.spec.__name__}: {first.name}", shown, model, instance, None)
+        yield _stepper(f"{model.spec_name}: {first.name}", shown, model, instance, None)
     yield Figure(test.against, [*test.explanation(), *test.remarks])
 
 

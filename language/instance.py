@@ -123,6 +123,11 @@ class Instance:
         return not isinstance(self.ir, SpecOutline)
 
     @property
+    def interpreter(self) -> str:
+        """The name, for messages, of what runs the spec without compiling it."""
+        return "CPython"
+
+    @property
     def is_as_written(self) -> bool:
         """True if `ir` stands for the author's class: it is not from text, edited or watched."""
         if not self.compiled:

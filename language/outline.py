@@ -25,7 +25,7 @@ if TYPE_CHECKING:  # A check that holds may never need the plain engine.
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""
 
-_UNSEEN = Const(BOOL, True)
+UNSEEN = Const(BOOL, True)
 SLOWER = "CPython runs the spec, hundreds of times slower"
 
 
@@ -70,9 +70,9 @@ def outline_of(
     return SpecOutline(
         program.spec.__name__,
         tuple(program.sorts.values()),
-        tuple(Variable(one.name, OBJECT, _UNSEEN, one.durability) for one in variables),
+        tuple(Variable(one.name, OBJECT, UNSEEN, one.durability) for one in variables),
         actions,
-        constraint=_UNSEEN if rules.constraints else None,
+        constraint=UNSEEN if rules.constraints else None,
         properties=tuple(map(_claim, rules.claims.values())),
         refinements=tuple(refinements),
         fairness=tuple(fairness),
@@ -86,12 +86,12 @@ def _claim(claim: PropertyRule) -> UncompiledProperty:
     return UncompiledProperty(
         claim.name,
         claim.kind,
-        _UNSEEN,
+        UNSEEN,
         claim.by,
-        when=_UNSEEN if claim.when else None,
+        when=UNSEEN if claim.when else None,
         fairness=claim.fairness,
         faults_stop=claim.faults_stop,
-        once=_UNSEEN if claim.once else None,
+        once=UNSEEN if claim.once else None,
         once_name=getattr(claim.once, "__name__", ""),
         cases=claim.cases,
     )

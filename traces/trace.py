@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
+from ..language.base.kinds import Verbatim
 from ..language.declare.processes import ProcessStep, ProcessTable, move_of
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
@@ -26,6 +27,12 @@ Setting = int | bool | str
 def stored(parameters: Mapping[str, Any]) -> dict[str, Setting]:
     """Parameters of an instance as they are shown and saved: enumerations by member."""
     return {n: v.name if isinstance(v, Enum) else v for n, v in parameters.items()}
+
+
+def setting_text(value: Setting) -> str:
+    """A value as `--set` takes it. Truth values and members of enumerations are in lower case."""
+    text = str(value)
+    return text.lower() if text.isidentifier() and not isinstance(value, Verbatim) else text
 
 
 OF_RUNS = ("eventually", "always_eventually", "eventually_always", "leads_to")

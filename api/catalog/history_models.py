@@ -32,5 +32,5 @@ def spec_model(
     required = [key for key, parameter in model.parameters.items() if parameter.default is None]
     if missing := [key for key in required if key not in given]:
         options = " ".join(f"--set {key}=..." for key in missing)
-        raise UsageError(f"{model.spec.__name__} needs values for its parameters: {options}")
+        raise UsageError(f"{model.spec_name} needs values for its parameters: {options}")
     return SpecModel(model.spec, given, settings.flaws, unlogged)

@@ -54,6 +54,7 @@ def select_layer(
     A change of model is reported in a note. Raises UsageError.
     """
     set_ = set_ or ()
+    model = model.for_instance(instance, set_)
     flaws = flaws or ()
     properties = properties or ()
     names = dict.fromkeys([*(text.partition("=")[0].strip() for text in set_), *flaws])
@@ -106,7 +107,7 @@ def layer_implementation(against: str, model: Model, layer: Model) -> str:
 
 def layers_of(model: Model) -> Iterator[Model]:
     """Yield the layers of a model."""
-    if model.manifest is None:
+    if model.manifest is None or not model.classes:
         return
     folder = model.manifest.path.parent
     known = project_of(Path()).manifests
@@ -119,7 +120,7 @@ def layers_of(model: Model) -> Iterator[Model]:
         except (UsageError, SpecErrors) as error:
             notify(f"warning: skipping {path} in the search for a layer: {error}")
             continue
-        if model.spec in other.spec.__mro__[1:]:
+        if model.spec in other.classes[1:]:
             name = manifest.name
             usable = name in known and known[name].path.samefile(path) and not manifest_of(name)
             yield replace(other, name=name) if usable else other
@@ -136,7 +137,7 @@ def _having(family: Sequence[Model], names: Collection[str]) -> list[Model]:
 
 
 def _size(model: Model) -> tuple[int, int]:
-    return len(model.parameters), len(model.spec.__mro__)
+    return len(model.parameters), len(model.classes)
 
 
 def _smallest(family: Sequence[Model], names: Collection[str]) -> Model:

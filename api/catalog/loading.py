@@ -36,6 +36,14 @@ from .objects import IN_MEMORY
 PROJECT = "pyproject.toml"
 
 
+def split_module(text: str) -> tuple[Path, str] | None:
+    """The module and the configuration, if any, of `Raft.tla:Small.cfg`. None for other names."""
+    found = re.fullmatch(r"(.*?\.tla)(?::(.+))?", text, re.IGNORECASE | re.DOTALL)
+    if found is None or (found[2] or "").isidentifier():  # a class in the module `package.tla`
+        return None
+    return Path(found[1]), found[2] or ""
+
+
 def split(target: str) -> tuple[str, str]:
     """The place and the name of `place:name`. Raises UsageError."""
     place, colon, name = target.rpartition(":")

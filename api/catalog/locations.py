@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import linecache
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from types import CodeType
@@ -17,7 +17,7 @@ from ...support.annotations import annotations_of
 from ...support.files import from_here
 from ...support.omissions import Omission, SourceLine
 from ...traces.display.glossary import class_source
-from .registry import Model
+from .model import Model
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")
 
@@ -52,8 +52,13 @@ def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
 
 def actions(model: Model) -> Mapping[str, SourceLine]:
     """The source line of each action."""
+    return model.action_places
+
+
+def actions_in(classes: Sequence[type]) -> Mapping[str, SourceLine]:
+    """The source line of each action of some classes, of which the earlier ones override."""
     found = {}
-    for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
+    for owner in reversed(classes):
         for name, function in vars(owner).items():
             mark = mark_of(function)
             if mark is not None and mark.role == "action":
@@ -67,9 +72,9 @@ def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]
 
     def place(subject: str) -> SourceLine | None:
         if subject in model.properties:
-            return place_of(model.definition(subject).__code__)
+            return model.place_of(subject)
         name = re.split(r"\W", subject)[0] if " " not in subject else ""  # `send(to)`, `log[s1]`
-        return steps.get(name) or _declaration(model.spec, name)
+        return steps.get(name) or model.declaration_of(name)
 
     return tuple(
         replace(omission, place=place(omission.subject)) if omission.is_doubt else omission
@@ -77,7 +82,7 @@ def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]
     )
 
 
-def _declaration(spec: type, variable: str) -> SourceLine | None:
+def declaration_in(spec: type, variable: str) -> SourceLine | None:
     """The line that annotates a variable in a spec's class, or in one of its bases."""
     for owner in spec.__mro__:
         if variable not in annotations_of(owner):

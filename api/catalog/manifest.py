@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ...harness.nodes.options import OPTION_NAMES, NodeOptions
+from ...language.base.kinds import Kind
 from ...language.declare.flaws import MANIFEST as MANIFEST
 from ...support import toml
 from ...support.errors import FileError
@@ -32,6 +33,20 @@ RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 """The tables of a file of rates, which may also stand in a manifest."""
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
+
+_OF_MODULES = ("kinds", "module_path", "grow", "cfg", "view")
+_OF_CLASSES = (
+    "flaws",
+    "flawed",
+    "no_code",
+    "invariants",
+    "without",
+    "inductive",
+    "own_bounds",
+    "lifts",
+    "measures",
+    "survivors",
+)
 
 SMALL = 1_000
 """The number of distinct states that an implementation can be driven through in seconds."""
@@ -201,8 +216,9 @@ class InstanceEntry:
 
     name: str
     """The name for `--instance`."""
-    parameters: Mapping[str, Setting]
-    """Values of the parameters; a node set is given by its size."""
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Values of the parameters; a node set is given by its size. Required for a class. For a TLA+
+    module, they override constants, and a string has the syntax of a `.cfg`."""
     flaws: tuple[str, ...] = ()
     """The flaws that are switched on."""
     properties: tuple[str, ...] | None = None
@@ -241,6 +257,11 @@ class InstanceEntry:
     """Search with `--partial-order`; the counts are then those of the reduced search."""
     empty: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """Claims that `quorate review` finds empty here, each with the reason to list it anyway."""
+    cfg: str = ""
+    """The configuration of a TLA+ module, from the manifest's folder. The default is the `.cfg`
+    with the module's name."""
+    view: bool = True
+    """If false, the `VIEW` of that configuration is ignored."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
@@ -416,6 +437,14 @@ class Manifest:
     extends: str = ""
     nodes: NodesEntry = dataclasses.field(default_factory=NodesEntry)
     node_options: Mapping[str, object] = dataclasses.field(default_factory=dict)
+    module_path: tuple[str, ...] = ()
+    grow: tuple[str, ...] = ()
+    kinds: Mapping[str, Kind] = dataclasses.field(default_factory=dict)
+
+    @property
+    def module(self) -> Path | None:
+        """The file of the spec, if it is a TLA+ module."""
+        return self.path.parent / self.spec if self.spec.lower().endswith(".tla") else None
 
     def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""
@@ -486,7 +515,7 @@ def load(path: Path) -> Manifest:
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     whole = toml.parse(path, text, ManifestError)
-    table = whole.table(("model", "flaws", "no_code", "nodes", *FAMILIES, *RATE_TABLES))
+    table = whole.table(("model", "flaws", "no_code", "kinds", "nodes", *FAMILIES, *RATE_TABLES))
     if not isinstance(whole.value.get("model"), dict):
         raise whole.error("no [model] table")
     about = table["model"].decoded(ManifestSpecEntry)
@@ -501,8 +530,10 @@ def _manifest(path: Path, text: str) -> Manifest:
         no_code=_by_flaw(table, "no_code", "reason"),
         nodes=nodes,
         node_options=node_options,
+        kinds=_kinds(table),
     )
-    _require_targets(table)
+    _require_language(manifest, table)
+    _require_targets(manifest, table)
     _require_references(manifest, table)
     if manifest.instances and manifest.instances[0].flaws:
         first = table["instances"].rows()[0].table()["flaws"]
@@ -517,7 +548,7 @@ class ManifestSpecEntry:
     name: str
     """The name in commands."""
     spec: str = ""
-    """`module:Class`. Required without `extends`."""
+    """`module:Class`, or a TLA+ module as `File.tla`. Required without `extends`."""
     title: str = ""
     """One line about the model. Required without `extends`."""
     source: str = ""
@@ -545,6 +576,10 @@ class ManifestSpecEntry:
     extends: str = ""
     """A built-in model, in place of `spec`. This model gets its spec, claims, `[nodes]` and
     counterexamples, and `quorate ci` does not check its instances again."""
+    module_path: tuple[str, ...] = ()
+    """Folders with further TLA+ modules, from the manifest's folder."""
+    grow: tuple[str, ...] = ()
+    """Constants of a TLA+ module that tests of code may raise: numbers and sets of model values."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariant holds."""
@@ -577,12 +612,37 @@ def _with_adapters(
     )
 
 
-def _require_targets(table: toml.TomlTable) -> None:
+def _kinds(table: toml.TomlTable) -> dict[str, Kind]:
+    allowed = [kind.value for kind in Kind]
+    kinds = {}
+    for action, entry in table.entry("kinds", {}).table().items():
+        if entry.value not in allowed:
+            raise entry.error(unknown("kind of step", str(entry.value), allowed))
+        kinds[action] = Kind(entry.value)
+    return kinds
+
+
+def _require_language(manifest: Manifest, table: toml.TomlTable) -> None:
+    """Refuse the keys that have a meaning only in the other language."""
+    foreign = _OF_CLASSES if manifest.module else _OF_MODULES
+    other = "a spec in Python" if manifest.module else "a TLA+ module"
+    for part in (table.whole, table["model"], *table.entry("instances", []).rows()):
+        for key, entry in part.table().items():
+            is_family = part is table.whole and key == "properties" and manifest.module
+            if key in foreign or is_family:
+                raise entry.error(f"this is only for {other}")
+    for row in table.entry("instances", []).rows():
+        if manifest.module is None and "parameters" not in row.value:
+            raise row.error("'parameters' is missing")
+
+
+def _require_targets(manifest: Manifest, table: toml.TomlTable) -> None:
     """Validate the names of code."""
     model = table["model"].table()
     targets = []
     if not model.take("extends", str, ""):
-        targets.append(model["spec"])
+        if manifest.module is None:
+            targets.append(model["spec"])
         model.take("title", str)
     if model.take("flawed", str, ""):
         targets.append(model["flawed"])

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ...support.installation import ROOT
 from ...traces.trace import TraceError
-from .loading import is_file, project_root, source_folders
+from .loading import is_file, project_root, source_folders, split_module
 from .projects import project_of
 from .registry import Model, find, from_manifest, manifest_of, model_place
 
@@ -46,7 +46,7 @@ def model_reference(model: str, trace: Path) -> TraceModelReference:
     """
     place, colon, spec = model.rpartition(":")
     file = place if colon else model
-    if is_file(file) if colon else model.endswith((".py", ".toml")):
+    if split_module(model) or (is_file(file) if colon else model.endswith((".py", ".toml"))):
         found = _file_of(file, trace)
         if found is None:
             where = "neither here nor beside the trace, nor one folder up from it"

@@ -11,88 +11,115 @@ import dataclasses
 import difflib
 import functools
 import inspect
-import os
 import sys
 import typing
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
-from types import FunctionType, MethodType, ModuleType
+from types import ModuleType
 from typing import Any
 
-from ...harness.adapter import Adapter, Control
-from ...harness.log_map import LogMap
-from ...harness.nodes.base import FreeNode, node_system
-from ...harness.nodes.events import NodeSystem
-from ...harness.nodes.options import NodeOptions
-from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.sources import class_file
+from ...language.cpython_fallback import under_cpython
 from ...language.declare.declarations import ParameterDeclaration
-from ...language.declare.flaws import manifest_beside, with_flaws
+from ...language.declare.flaws import manifest_beside
 from ...language.declare.members import node_class_of
 from ...language.declare.temporal import refined_claims
 from ...language.implicit_parameters import with_parameters
-from ...language.instance import require_annotations
-from ...language.ir.nodes import PropertyKind
+from ...language.instance import Instance, instantiate, require_annotations
 from ...language.schema.shape import flaws_of, parameter_attributes
 from ...language.spec import Spec
 from ...support.errors import UsageError
 from ...support.installation import ROOT
+from ...support.omissions import SourceLine
 from ...support.suggestions import unknown
-from ...traces.trace import Setting
+from ...traces.display.glossary import roles_of
 from ..observer import notify
-from ..programs import EXEC, kept_for_call, program_of
 from . import loading
-from .built_in import CODE_PACKAGES, is_built_in, manifests_in
+from .built_in import is_built_in, manifests_in
+from .loading import split_module
+from .locations import actions_in, declaration_in, place_of
 from .manifest import (
     DEADLOCK,
-    MANIFEST,
     InstanceEntry,
     Manifest,
     ManifestError,
     describes_a_model,
     load,
 )
+from .model import AdapterNeeded, Model, Parameter, needs_adapter
 from .notebooks import require_present_classes
 from .objects import held, module_of, name_of
-from .packages import installed
 from .projects import project_of
 from .properties import PropertyInfo, listed_properties, module_beside, properties_in, property_info
-from .remote import RemoteAdapter
-
-_WITNESSES = (PropertyKind.SOMETIMES.value, PropertyKind.SOMETIMES_STEP.value)
 
 
 @dataclass(frozen=True)
-class Parameter:
-    """A parameter of a spec as the command line sees it.
+class ClassModel(Model):
+    """A spec in Python."""
 
-    `kind` is `nodes` (given by size), `int`, `bool`, or the names that an enumeration allows.
-    """
-
-    name: str
-    kind: str | tuple[str, ...]
-    type: Any
-    default: Any
-    at_least: int | None = None
-    at_most: int | None = None
-
-
-@dataclass(frozen=True)
-class Model:
-    """A spec and what is known of it. `name` is as the user wrote it."""
-
-    name: str
-    spec: type[Spec]
-    manifest: Manifest | None
-    outside: Mapping[str, Callable[..., Any]]
-    """Properties that live outside the spec class, by name."""
+    spec_class: type[Spec]
 
     def __reduce__(self) -> tuple[Callable[[str], Model], tuple[str]]:
         """Pickle the name alone: the process that gets it loads the spec from its own files."""
         return find, (self.name,)
+
+    @property
+    def classes(self) -> tuple[type, ...]:
+        """See `Model`."""
+        return self.spec_class.__mro__
+
+    @property
+    def spec_name(self) -> str:
+        """See `Model`."""
+        return self.spec.__name__
+
+    @property
+    def files(self) -> tuple[Path, ...]:
+        """See `Model`."""
+        modules = (sys.modules.get(base.__module__) for base in self.classes)
+        return tuple(Path(file) for module in modules if (file := getattr(module, "__file__", "")))
+
+    @property
+    def roles(self) -> Mapping[str, str]:
+        """See `Model`."""
+        return roles_of(self.spec)
+
+    @property
+    def action_places(self) -> Mapping[str, SourceLine]:
+        """See `Model`."""
+        return actions_in((*self.classes, *self.flawed.__mro__))
+
+    def place_of(self, claim: str) -> SourceLine:
+        """See `Model`."""
+        return place_of(self.definition(claim).__code__)
+
+    def declaration_of(self, variable: str) -> SourceLine | None:
+        """See `Model`."""
+        return declaration_in(self.spec, variable)
+
+    def parts_of(self, names: Iterable[str]) -> list[str]:
+        """The claims that some refinements take over."""
+        named = set(names)
+        return [name for name in refined_claims(self.spec) if name.partition(".")[0] in named]
+
+    def runnable(self, parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Instance:
+        """A translated instance or, if the compiler refuses it, one that runs under CPython."""
+        try:
+            return instantiate(self.spec, parameters, flaws, self.outside)
+        except SpecErrors as errors:
+            return self.interpreted(parameters, flaws, errors)
+
+    def interpreted(
+        self,
+        parameters: Mapping[str, Any],
+        flaws: tuple[str, ...],
+        refused: SpecErrors | None = None,
+    ) -> Instance:
+        """See `Model`."""
+        return under_cpython(self.spec, parameters, flaws, self.outside, refused=refused)
 
     @functools.cached_property
     def parameters(self) -> dict[str, Parameter]:
@@ -111,11 +138,6 @@ class Model:
             if attribute.name == name:
                 return _parameter(attribute)
         return None
-
-    @property
-    def flawed(self) -> type[Spec]:
-        """The spec combined with the classes of flaws that stand beside it."""
-        return with_flaws(self.spec)
 
     @functools.cached_property
     def flaws(self) -> dict[str, str]:
@@ -137,49 +159,10 @@ class Model:
             found[name] = info
         return found
 
-    def definition(self, name: str) -> Callable[..., Any]:
-        """The function that defines a property."""
-        if name in self.outside:
-            return self.outside[name]
-        mapped = refined_claims(self.spec).get(name)
-        found: Callable[..., Any] = inspect.unwrap(mapped) if mapped else getattr(self.spec, name)
-        return found
-
-    @property
-    def usual(self) -> tuple[str, ...] | None:
-        """The properties checked by default; None means all.
-
-        `settle` also drops the witnesses if parameters or flaws differ from an instance's.
-        """
-        if self.manifest is None:
-            return None
-        return tuple(name for name in self.properties if name not in self.manifest.asked_for)
-
-    @property
-    def inductive(self) -> tuple[str, ...]:
-        """The invariants that the manifest says are inductive together; none without one."""
-        return self.manifest.inductive if self.manifest else ()
-
     @functools.cached_property
     def unclaimed(self) -> tuple[str, ...]:
         """Properties of base specs that this model's manifest leaves out."""
         return tuple(name for name in _inherited(self.spec) if name not in self.properties)
-
-    def is_witness(self, name: str) -> bool:
-        """Return True for a reachability property."""
-        found = self.properties.get(name)
-        return found is not None and found.kind in _WITNESSES
-
-    @property
-    def instances(self) -> tuple[InstanceEntry, ...]:
-        """The instances of the manifest; none without one."""
-        return self.manifest.instances if self.manifest else ()
-
-    def instance(self, name: str) -> InstanceEntry:
-        """The instance of that name; UsageError where there is none."""
-        if self.nearest is None:
-            raise UsageError(f"{self.name} has no instances: there is no {MANIFEST} beside it")
-        return self.nearest.instance(name)
 
     @functools.cached_property
     def nearest(self) -> Manifest | None:
@@ -232,186 +215,10 @@ class Model:
                 found.append(manifest)
         return tuple(found)
 
-    @property
-    def node_options(self) -> NodeOptions:
-        """The options under `[nodes]`, on top of those of the specs that this one extends."""
-        options = NodeOptions()
-        for manifest in reversed(self.lineage):
-            options = options.updated(manifest.node_options)
-        return options
 
-    @property
-    def node_parameters(self) -> dict[str, Setting]:
-        """The parameters in which nodes run: the first instance's, and then those of `[nodes]`."""
-        instances = self.nearest.instances if self.nearest else ()
-        found = dict(instances[0].parameters) if instances else {}
-        for manifest in reversed(self.lineage):
-            for name, value in manifest.nodes.parameters.items():
-                if manifest is self.manifest or name in self.parameters:
-                    found[name] = value
-        return found
-
-    def adapter_module(self, name: str) -> ModuleType:
-        """The module that has an implementation's adapter; an empty one for a program."""
-        if self.is_program(name):
-            return ModuleType("program")
-        if (adapter := held(name)) is not None:
-            return module_of(adapter)
-        return self._place("implementation", name, self.adapters, "adapter")[0]
-
-    @property
-    def adapters(self) -> dict[str, str]:
-        """The `module:name` of each implementation's adapter."""
-        if self.nearest is None:
-            return {}
-        return {entry.name: entry.adapter for entry in self.nearest.implementations}
-
-    def only_implementation(self) -> str:
-        """The implementation that is meant where none is named. Raises UsageError."""
-        if len(self.adapters) == 1:
-            return next(iter(self.adapters))
-        if self.adapters:
-            names = ", ".join(self.adapters)
-            raise UsageError(f"{self.name} has several implementations, for --against: {names}")
-        raise UsageError(
-            f"{self.name} lists no implementation: name an adapter with --against FILE.py:NAME, "
-            f"or under [[implementations]] in a {MANIFEST}"
-        )
-
-    def _program(self, name: str) -> object | None:
-        """The program of `exec:COMMAND`, or of an entry with a `command`."""
-        if name.startswith(EXEC):
-            return program_of(name.removeprefix(EXEC), (), os.getcwd())
-        if self.nearest is not None:
-            folder = os.path.abspath(self.nearest.path.parent)
-            for entry in self.nearest.implementations:
-                if entry.name == name and entry.command:
-                    return program_of(entry.command, entry.build, folder)
-        return None
-
-    def is_program(self, name: str) -> bool:
-        """True if an implementation is given by its command."""
-        return self._program(name) is not None
-
-    def nodes(self, name: str) -> NodeSystem | None:
-        """The free nodes that a name stands for. Raises UsageError for a program that fails.
-
-        None stands for everything else, of which `adapter` says if something is wrong with it.
-        """
-        if (program := self._program(name)) is not None:
-            return node_system(program)
-        try:
-            code = self._named("implementation", name, self.adapters, "adapter")
-            if not isinstance(code, type) or issubclass(code, NodeSystem):
-                code = _made(name, code)
-        except UsageError:
-            return None
-        return node_system(code)
-
-    def adapter(self, name: str) -> Adapter:
-        """The adapter for an implementation: a name of the manifest, or `module:name`.
-
-        `NAME@VERSION` is a version from the package index, which runs in a process of its own.
-        """
-        if "@" in name and ":" not in name:
-            name, _, version = name.partition("@")
-            if name not in self.packages:
-                raise unknown(f"implementation of {self.name} with versions", name, self.packages)
-            return _of_version(self.name, name, self.packages[name], version)
-        try:
-            program = self._program(name)
-            adapter = program or self._named("implementation", name, self.adapters, "adapter")
-        except UsageError as error:
-            if name not in self.packages:
-                raise
-            raise UsageError(f"{error}\n  `{name}@VERSION` installs one to replay on") from None
-        made = _made(name, adapter)
-        if node_system(made) is not None:
-            raise needs_adapter(name)
-        if not callable(getattr(made, "start", None)) or not hasattr(made, "control"):
-            raise UsageError(f"{name}: an adapter has `control` and `start(parameters, flaws)`")
-        if not isinstance(made.control, Control):
-            allowed = ", ".join(map(str, Control))
-            raise UsageError(f"{name}: `control` is {made.control!r}; allowed: {allowed}")
-        return typing.cast(Adapter, made)
-
-    def log_map(self, name: str) -> tuple[LogMap, Mapping[str, Setting]]:
-        """Load a log map and the parameters that go with it.
-
-        `name` is one of the manifest's, or `module:name`.
-        """
-        logs = {log.name: log for log in self.nearest.logs} if self.nearest else {}
-        maps = {log.name: log.map for log in logs.values()}
-        found = self._named("log", name, maps, "log map")
-        if not isinstance(found, LogMap):
-            raise UsageError(f"{name}: is not a LogMap (quorate.harness.LogMap)")
-        parameters = logs[name].parameters if name in logs else {}
-        return found, parameters
-
-    def _named(self, family: str, name: str, entries: Mapping[str, str], what: str) -> Any:
-        """Load the object for a manifest name or `module:name`."""
-        if (given := held(name)) is not None:
-            return given
-        module, attribute = self._place(family, name, entries, what)
-        return loading.member(module, attribute, what)
-
-    def _place(
-        self, family: str, name: str, entries: Mapping[str, str], what: str
-    ) -> tuple[ModuleType, str]:
-        """Return that object's module and attribute name."""
-        if self.nearest is not None and name in entries:
-            place, attribute = loading.split(entries[name])
-            place = module_beside(self.nearest, place, *CODE_PACKAGES)
-        elif ":" in name:
-            place, attribute = loading.split(name)
-        else:
-            hint = f"{what} of your own: `path/to/file.py:name`, `package.module:name`"
-            if self.manifest and what == "adapter":
-                for lift in self.manifest.lifts:
-                    hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
-            raise unknown(f"{family} of {self.name}", name, entries, hint)
-        return loading.load_module(place), attribute
-
-    @property
-    def packages(self) -> dict[str, str]:
-        """The implementations that have versions, and what they are called in the package index."""
-        entries = self.nearest.implementations if self.nearest else ()
-        return {entry.name: entry.package for entry in entries if entry.package}
-
-
-class AdapterNeeded(UsageError):
-    """Free nodes were given where only a step-by-step adapter can run."""
-
-
-def needs_adapter(name: str) -> AdapterNeeded:
-    """The error of a command that cannot run free nodes."""
-    return AdapterNeeded(
-        f"{name} has free nodes, but this needs a step-by-step adapter: test the nodes with "
-        "`quorate conform`, or steer them along a trace with `quorate replay`"
-    )
-
-
-def _made(name: str, code: Any) -> Any:
-    """The object that a class or a function makes, or else `code` itself. Raises UsageError."""
-    is_factory = isinstance(code, type | FunctionType | MethodType | functools.partial)
-    if not is_factory or (isinstance(code, type) and issubclass(code, FreeNode)):
-        return code
-    try:
-        return kept_for_call((name, id(code)), code)
-    except Exception as error:  # noqa: BLE001 - the user's code raises anything
-        raise UsageError(f"{name}: {error_line(error)}") from None
-
-
-@functools.lru_cache(maxsize=2)
-def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
-    """Share one process among all replays on a version; it ends when evicted from the cache."""
-    try:
-        return RemoteAdapter(model, implementation, installed(package, version))
-    except AdapterNeeded:
-        raise AdapterNeeded(
-            f"{implementation} has free nodes, but `bisect` and NAME@VERSION need a step-by-step "
-            f"adapter: install {package}=={version}, and test it with `--against {implementation}`"
-        ) from None
+def with_class(model: Model, spec: type[Spec]) -> Model:
+    """A model with a variant of its class."""
+    return ClassModel(model.name, model.manifest, model.outside, spec)
 
 
 def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:
@@ -451,18 +258,18 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
 
 def find(text: str, folder: Path = Path()) -> Model:
     """The model that a user means: a name of this suite or of a manifest of the project, `file.py`,
-    `file.py:Class` or `package.module:Class`. The project is the one of the folder.
+    `file.py:Class`, `package.module:Class`, `Module.tla` or `Module.tla:File.cfg`. The project is
+    the one of the folder.
 
     Raises UsageError where there is none, SpecErrors where the file is not Python.
     """
     if isinstance(spec := held(text), type):
         require_annotations(spec)
         return _of_module(text, spec, module_of(spec))
-    if text.lower().endswith(".tla"):
-        raise UsageError(
-            f"{text}: Quorate does not read TLA+, since its specs are Python classes\n"
-            "  help: docs/from-tla.md shows how to write each idiom of TLA+ in Python"
-        )
+    if (files := split_module(text)) is not None:
+        from .modules import find_module  # A check of a class does without the TLA+ packages.
+
+        return find_module(*files)
     if text.endswith(".toml"):
         return from_manifest(load(Path(text)))
     if ":" in text:
@@ -508,6 +315,10 @@ def from_manifest(manifest: Manifest) -> Model:
     """
     if held(manifest.spec) is not None:
         return dataclasses.replace(find(manifest.spec), manifest=manifest)
+    if manifest.module is not None:
+        from .modules import module_model
+
+        return module_model(manifest.module, "", manifest)
     place, name = loading.split(spec_place(manifest))
     spec = _spec_class(loading.load_module(place), name)
     if manifest.extends:
@@ -532,7 +343,9 @@ def model_place(manifest: Manifest) -> str:
 
 
 def spec_place(manifest: Manifest) -> str:
-    """The spec of a manifest, as `file.py:Class` or `package.module:Class`."""
+    """The spec of a manifest, as `file.py:Class` or `package.module:Class`, or a module."""
+    if manifest.module is not None:
+        return str(manifest.module)
     if manifest.extends:
         return spec_place(_base_of(manifest))
     place, name = loading.split(manifest.spec)
@@ -542,7 +355,7 @@ def spec_place(manifest: Manifest) -> str:
 def extended(model: Model) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
     found = []
-    for base in model.spec.__mro__[1:]:
+    for base in model.classes[1:]:
         if not base.__module__.startswith("quorate.models."):
             continue
         if manifest := _manifest_of(base, sys.modules[base.__module__]):
@@ -552,6 +365,8 @@ def extended(model: Model) -> list[Manifest]:
 
 def inherited_files(model: Model) -> frozenset[str]:
     """The files of base specs that have their own manifest, and of everything those extend."""
+    if not model.classes:
+        return frozenset()
     own = class_file(model.spec)
     found = set()
     for base in model.spec.__mro__[1:-1]:
@@ -570,7 +385,7 @@ def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
     for manifest in manifests().values():
         with contextlib.suppress(UsageError, SpecErrors):
             other = from_manifest(manifest)
-            if other.spec is not model.spec and has(other):
+            if other.classes != model.classes and has(other):
                 found.append(other.name)
     alike = difflib.get_close_matches(model.name, found, n=len(found) or 1, cutoff=0.5)
     return [*alike, *(name for name in found if name not in alike)]
@@ -585,7 +400,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     inherited = {} if lists else _inherited(spec)
     if manifest.extends:
         inherited = dict(from_manifest(_base_of(manifest)).outside)
-    model = Model(name, spec, manifest, inherited | listed_properties(manifest))
+    model = ClassModel(name, manifest, inherited | listed_properties(manifest), spec)
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
             if named not in model.properties:
@@ -616,7 +431,7 @@ def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
     if manifest is not None:
         return _described(text, spec, manifest)
     # Without a manifest, the property functions that the spec's module defines or imports.
-    return Model(text, spec, None, {**_inherited(spec), **properties_in(module, spec)})
+    return ClassModel(text, None, {**_inherited(spec), **properties_in(module, spec)}, spec)
 
 
 def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
@@ -628,7 +443,7 @@ def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
     if not (beside.is_file() and describes_a_model(beside)):
         return None
     manifest = load(beside)
-    if manifest.extends:
+    if manifest.extends or manifest.module:
         return None
     return manifest if loading.split(manifest.spec)[1] == spec.__name__ else None
 
@@ -696,4 +511,14 @@ def _parameter(attribute: Any) -> Parameter:
     )
 
 
-__all__ = ["DEADLOCK", "Model", "Parameter", "PropertyInfo", "find", "from_manifest", "manifests"]
+__all__ = [
+    "DEADLOCK",
+    "AdapterNeeded",
+    "needs_adapter",
+    "Model",
+    "Parameter",
+    "PropertyInfo",
+    "find",
+    "from_manifest",
+    "manifests",
+]

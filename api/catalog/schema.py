@@ -15,6 +15,7 @@ from typing import Any
 
 from ...harness.guarantees import NetworkGuarantee
 from ...harness.nodes.options import ANSWERS, NodeOptions
+from ...language.base.kinds import Kind
 from ...traces.trace import Outcome
 from . import manifest
 
@@ -105,6 +106,10 @@ def schema() -> Schema:
         keys[name] = _told(entry["description"], {"type": "array", "items": entry})
     for name, about in _BY_FLAW.items():
         keys[name] = _told(about, {"type": "object"} | _REASONS)
+    keys["kinds"] = _told(
+        "For actions of a TLA+ module, the kind of step. The others are internal.",
+        _table_of(_TEXT | {"enum": [kind.value for kind in Kind]}),
+    )
     keys |= {name: _RATES[name] for name in manifest.RATE_TABLES}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate manifest"}
     about = "The instances of a model, their expected results, and its implementations."

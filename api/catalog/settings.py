@@ -9,11 +9,10 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any
 
-from ...language.declare.temporal import refined_claims
 from ...language.evaluation.traps import ASSERTIONS
 from ...support.errors import UsageError
 from ...support.suggestions import brief, has_it, unknown
-from ...traces.trace import Setting
+from ...traces.trace import Setting, setting_text
 from ...traces.trace import stored as stored  # has always been found here, too
 from .bounds import FlawBounds, bounds_of
 from .manifest import DEADLOCK, InstanceEntry
@@ -114,6 +113,8 @@ def resolve_settings(
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
         entry = first
+    if entry and entry.symmetry is None and model.declares_symmetry:
+        entry = replace(entry, symmetry=True)
     own_flaws = entry.flaws if entry else ()
     chosen = _once([*own_flaws, *given.flaws])
     for flaw in chosen:
@@ -125,14 +126,15 @@ def resolve_settings(
     if ASSERTIONS not in model.properties:
         implied.add(ASSERTIONS)
     for name in names or ():
-        if name not in model.properties and name not in implied:
+        if name not in model.properties and name not in implied and not model.parts_of([name]):
             raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
+    are_listed = given.properties or (entry and entry.properties is not None)
     return CheckSettings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
         properties=None if names is None else _with_claims(model, names, implied),
-        deadlock=DEADLOCK in (names or ()),
-        symmetry=_symmetry(given, entry, bounds),
+        deadlock=DEADLOCK in (names or ()) or (model.checks_deadlock and not are_listed),
+        symmetry=_symmetry(model, given, entry, bounds),
         entry=entry,
         given=given,
         bounds=bounds,
@@ -140,10 +142,9 @@ def resolve_settings(
 
 
 def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple[str, ...]:
-    """The names that are not implied, and the claims that their refinements take over."""
+    """The names that are not implied, and their parts."""
     named = [name for name in names if name not in implied]
-    claims = (name for name in refined_claims(model.spec) if name.partition(".")[0] in named)
-    return _once([*named, *claims])
+    return _once(name for name in (*named, *model.parts_of(named)) if name in model.properties)
 
 
 def _first(model: Model, given: CliOverrides) -> InstanceEntry | None:
@@ -174,13 +175,13 @@ def _lent(
 
 
 def _symmetry(
-    given: CliOverrides, entry: InstanceEntry | None, bounds: FlawBounds | None
+    model: Model, given: CliOverrides, entry: InstanceEntry | None, bounds: FlawBounds | None
 ) -> bool | None:
     if given.symmetry is not None:
         return given.symmetry
     if entry is not None:
         return entry.symmetry
-    return True if bounds and bounds.entry.symmetry else None
+    return True if model.declares_symmetry or (bounds and bounds.entry.symmetry) else None
 
 
 def _require_flaw(model: Model, name: str) -> None:
@@ -255,7 +256,7 @@ def instance_options(settings: CheckSettings, parameters: Mapping[str, Setting])
 
 def assignments(parameters: Mapping[str, Setting]) -> list[str]:
     """Format parameters as `NAME=VALUE`, the form that `--set` takes."""
-    return [f"{name}={str(value).lower()}" for name, value in parameters.items()]
+    return [f"{name}={setting_text(value)}" for name, value in parameters.items()]
 
 
 def integer_ranges(model: Model) -> dict[str, tuple[int, int]]:
@@ -307,6 +308,8 @@ def _plain(model: Model) -> Iterator[str]:
 
 def _setting(parameter: Parameter, text: str) -> Setting:
     """A value as typed on a command line."""
+    if parameter.parse is not None:
+        return parameter.parse(text)
     if parameter.kind == "bool":
         truth = {"true": True, "yes": True, "1": True, "false": False, "no": False, "0": False}
         if text.lower() not in truth:
@@ -325,6 +328,8 @@ def _setting(parameter: Parameter, text: str) -> Setting:
 def _given(model: Model, name: str, value: Setting) -> Setting:
     """Validate and normalise a value from a manifest or a trace."""
     parameter = _parameter(model, name)
+    if parameter.parse is not None:
+        return parameter.parse(value)
     if isinstance(parameter.kind, tuple):
         return _member(parameter, str(value))
     if isinstance(value, bool) != (parameter.kind == "bool") or isinstance(value, str):

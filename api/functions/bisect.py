@@ -146,7 +146,7 @@ def _loaded(trace: Counterexample | PathLike, model: SpecLike | None) -> LoadedT
 def _require_importable(model: Model) -> None:
     if model.name.startswith(IN_MEMORY) or model.spec.__module__ == "__main__":
         raise UsageError(
-            f"each version runs in a new process, which cannot import {model.spec.__name__}: "
+            f"each version runs in a new process, which cannot import {model.spec_name}: "
             "define it at the top of a module, beside a manifest that names the package"
         )
 

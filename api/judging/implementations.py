@@ -30,7 +30,6 @@ from ...support.omissions import OmissionKind, SourceLine, sentences
 from ...support.plurals import counted
 from ...support.results import Status
 from ...support.stalls import WorkerStalled
-from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
 from ..cache.entries import code_key, read_entry, source_digest, write_entry
@@ -343,7 +342,7 @@ def _with_divergence(
         statements=report.statements(group),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
-        roles=roles_of(model.spec),
+        roles=model.roles,
         in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
     found = _with_lines(found, model, case, instance, group.trace)

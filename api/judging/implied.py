@@ -21,7 +21,7 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     runnable(model, parameters, ())
     module = module_of(model.spec)
     file = Path(getattr(module, "__file__", None) or IN_MEMORY)
-    name = model.spec.__name__
+    name = model.spec_name
     place = model.name.rpartition(":")[0]
     if place.endswith(".py"):
         place = file.stem

@@ -100,7 +100,9 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
     for manifest in {case.manifest.path: case.manifest for case in cases}.values():
         found[manifest.path] = trace_dir
         with contextlib.suppress(UsageError):  # reported when the case is judged
-            place, name = split(spec_place(manifest))
+            place, name = (
+                (manifest.module.stem, "") if manifest.module else split(spec_place(manifest))
+            )
             module = Path(place).stem if is_file(place) else place
             key = (module, name)
             if key in called:

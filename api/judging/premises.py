@@ -25,8 +25,7 @@ from ...reports.counterexample import counterexample
 from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
-from ...traces.display.glossary import roles_of
-from ..catalog.registry import Model
+from ..catalog.registry import Model, with_class
 from ..catalog.settings import assignments, resolve_settings
 from ..running.check import run
 from ..running.engines import CheckLimits
@@ -226,7 +225,7 @@ def _of_condition(
     told = []
     same = {name: getattr(model.spec, name) for name in ("__module__", "__qualname__", "__doc__")}
     body = {**same, GENERATED: True, condition.name: _waived}
-    waived = replace(model, spec=type(model.spec.__name__, (model.spec,), body))
+    waived = with_class(model, type(model.spec_name, (model.spec,), body))
     for case in holding:
         for change in islice(_falsifying(model, waived, _parameters(case)), _MOST_CHANGES):
             search = partial(_changed, waived, case.judged.instance, set_=[change])
@@ -295,7 +294,7 @@ class _AssumptionChecks:
         if violation is None or violation.trace is None:
             why = result.reason or "; ".join(violation.message for violation in result.violations)
             return replace(premise, told=f"{where}, there is no answer: {why}.")
-        meta = replace(violation.trace.meta, roles=roles_of(self.model.spec))
+        meta = replace(violation.trace.meta, roles=self.model.roles)
         trace = replace(violation.trace, meta=meta)
         shown = counterexample(
             trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance

@@ -193,7 +193,7 @@ def _flaws(model: Model) -> dict[str, FlawDescription]:
     """The flaws of a model. Their sources are its own manifest's, or that of a spec it extends."""
     own = model.manifest.flaws if model.manifest else {}
     others = () if own.keys() >= model.flaws.keys() else manifests().values()
-    bases = {owner.__name__ for owner in model.spec.__mro__}  # to load all models takes a second
+    bases = {owner.__name__ for owner in model.classes}  # to load all models takes a second
     known = [
         model,
         *(from_manifest(manifest) for manifest in others if split(manifest.spec)[1] in bases),

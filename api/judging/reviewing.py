@@ -224,7 +224,7 @@ def _options(
     def declaring(name: str, files: frozenset[str]) -> frozenset[str]:
         return frozenset(
             base.__name__
-            for base in model.spec.__mro__
+            for base in model.classes
             if getattr(sys.modules.get(base.__module__), "__file__", None) in files
             and any(name in annotations_of(owner) for owner in base.__mro__)
         )

@@ -18,11 +18,10 @@ from ...reports.judged import JobResult, PropertySource
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.errors import UsageError
 from ...support.omissions import SourceLine
-from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ..cache.entries import source_digest
 from ..catalog.expectations import unmet_expectations
-from ..catalog.locations import actions, entry_in, place_of, relative
+from ..catalog.locations import actions, entry_in, relative
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import CheckSettings, resolve_settings
@@ -203,7 +202,7 @@ def recalled(
 
 
 def _question(case: SpecCheckJob, limits: CheckLimits) -> VerdictCacheQuery:
-    model = from_manifest(case.manifest)
+    model = from_manifest(case.manifest).for_instance(case.entry.name)
     settings = resolve_settings(model, instance=case.entry.name)
     return VerdictCacheQuery(model, settings, case.entry, limits)
 
@@ -218,7 +217,7 @@ def _told(
         case,
         claims=claims(question.model, question.settings),
         actions=actions(question.model),
-        roles=roles_of(question.model.spec),
+        roles=question.model.roles,
         evidence=known.check,
         verdict=known.check.result.verdict,
         reason=known.check.result.reason,
@@ -250,7 +249,7 @@ def claims(model: Model, settings: CheckSettings) -> tuple[PropertySource, ...]:
     found = []
     for name in names:
         info = model.properties[name]
-        place = place_of(model.definition(name).__code__)
+        place = model.place_of(name)
         found.append(PropertySource(name, info.kind, info.text, place.file, place.line))
     if settings.deadlock:
         found.append(PropertySource(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))

@@ -35,7 +35,11 @@ def run(
     Pass `instance` if it has already been built from these settings.
     """
     limits = replace(limits, at_random=engine == SWARM)
-    make = {EXPLORE: runnable, SWARM: runnable, PYTHON: under_python}.get(engine, build)
+    if model.engines is not None and engine not in model.engines:
+        model.require_class(f"--engine {engine}")
+    make = runnable if engine in (model.engines or (EXPLORE, SWARM)) else build
+    if engine == PYTHON:
+        make = under_python
     instance = instance or make(model, settings.parameters, settings.flaws)
     deadline = Deadline(limits.time_limit)
     instance, result = decided_with_coroutines(
@@ -77,5 +81,6 @@ def _may_have_other_counts(
 def _require_start(model: Model, result: CheckResult) -> None:
     """Raise UsageError if the spec has no initial state: every property would hold vacuously."""
     if result.has_no_start():
-        why = "the conditions of @start are never true"
-        raise UnusableSpec(f"{model.name} has no initial state: {why}", Code.NO_START, model.spec)
+        owner = next(iter(model.classes), None)
+        why = f"the conditions of {'@start' if owner else 'its initial predicate'} are never true"
+        raise UnusableSpec(f"{model.name} has no initial state: {why}", Code.NO_START, owner)

@@ -18,7 +18,7 @@ from ...checkers.specs.second_opinion.processes import BackgroundCoroutineCheck,
 from ...language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...traces.trace import TraceMeta
-from ..catalog.registry import Model
+from ..catalog.registry import Model, with_class
 from ..catalog.settings import CheckSettings
 from .engines import EXPLORE, PROVE, CheckLimits
 from .instances import runnable
@@ -65,7 +65,8 @@ def unwound(
     model: Model, instance: Instance, result: CheckResult, seconds: float = 1
 ) -> Instance | None:
     """The variant that goes on past a failing step of a process. See `variant_after`."""
-    return variant_after(instance, result, seconds) if expansion_of(model.flawed).tables else None
+    has_processes = model.classes and expansion_of(model.flawed).tables
+    return variant_after(instance, result, seconds) if has_processes else None
 
 
 def as_checked(model: Model, settings: CheckSettings, seconds: float) -> tuple[Model, CheckResult]:
@@ -107,6 +108,8 @@ def model_of_trace(model: Model, meta: TraceMeta) -> Model:
 
 def has_variant(model: Model) -> bool:
     """True if a process has a `finally`, or a loop that may meet a change it cannot follow."""
+    if not model.classes:
+        return False
     expansion = expansion_of(model.flawed)
     return (expansion.has_finally or expansion.has_limits) and not hasattr(model.spec, UNWINDING)
 
@@ -120,4 +123,4 @@ def _variant_like(model: Model, instance: Instance) -> Model:
 def _unwinding(model: Model, *, cursors: bool = False) -> Model:
     from ...language.process.unwinding import unwinding
 
-    return replace(model, spec=unwinding(model.spec, cursors=cursors))
+    return with_class(model, unwinding(model.spec, cursors=cursors))

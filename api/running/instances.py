@@ -8,7 +8,7 @@ from typing import Any
 from ...harness.adapter import Adapter
 from ...harness.nodes.events import NodeSystem
 from ...language.base.diagnostics import SpecErrors
-from ...language.cpython_fallback import NotCompiled, under_cpython
+from ...language.cpython_fallback import NotCompiled
 from ...language.instance import Instance, instantiate
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
@@ -41,11 +41,9 @@ def build(
 
 
 def runnable(model: Model, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Instance:
-    """A translated model or, if the compiler refuses it, one that runs under CPython."""
-    try:
-        return build(model, parameters, flaws)
-    except NotCompiled as errors:
-        return under_python(model, parameters, flaws, refused=errors)
+    """The instance that commands work on, which need not be compiled."""
+    with doing("translating the spec"):
+        return model.runnable(_given(model, parameters), flaws)
 
 
 def under_python(
@@ -55,9 +53,8 @@ def under_python(
     *,
     refused: SpecErrors | None = None,
 ) -> Instance:
-    """A model that runs under CPython. `refused` are the compiler's errors, if it has some."""
-    given = _given(model, parameters)
-    return under_cpython(model.spec, given, flaws, model.outside, refused=refused)
+    """An instance that is not compiled. `refused` are the compiler's errors, if it has some."""
+    return model.interpreted(_given(model, parameters), flaws, refused)
 
 
 def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
@@ -66,7 +63,7 @@ def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
     if missing := [name for name in required if name not in given]:
         what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
         options = " ".join(f"--set {name}=..." for name in missing)
-        needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
+        needed = f"{model.spec_name} needs {what} {', '.join(missing)}"
         raise UsageError(f"{needed}: {options}, or `parameters` in a manifest")
     return given
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import sys
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
@@ -35,11 +34,12 @@ def pool_for_check(
         yield ProcessPool(workers) if workers > 1 else None
         return
     require_one_of(cluster, workers_given=workers > 1)
-    modules = [sys.modules.get(base.__module__) for base in model.spec.__mro__]
+    files = list(model.files)
     if against is not None:
         name = against.removesuffix(CORRECT)
-        modules.append(model.adapter_module(name if ":" in name else name.partition("@")[0]))
-    files = [Path(file) for module in modules if (file := getattr(module, "__file__", None))]
+        module = model.adapter_module(name if ":" in name else name.partition("@")[0])
+        if file := getattr(module, "__file__", None):
+            files.append(Path(file))
     if model.nearest:
         files.append(model.nearest.path)
     with _pool(cluster, files) as pool:

@@ -20,7 +20,6 @@ from ...support.errors import UsageError
 from ...support.results import Status
 from ...traces import itf
 from ...traces.claims.lifted import LiftedTrace
-from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.retaking import needs_retaking, retaken
@@ -98,7 +97,7 @@ def load(
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
     trace = decoded(document, instance)
-    trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
+    trace = replace(trace, meta=replace(trace.meta, roles=known.roles))
     return LoadedTrace(path, known, instance, trace)
 
 

@@ -29,7 +29,6 @@ from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.version import VERSION
 from ...traces.claims.explanation import explain_violation
-from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
 from ..catalog.manifest import DEADLOCK
@@ -220,7 +219,7 @@ def sign(
         flaws=settings.flaws,
         command=command,
         versions=versions,
-        roles=roles_of(model.spec),
+        roles=model.roles,
     )
     return dataclasses.replace(trace, meta=meta)
 
@@ -236,11 +235,14 @@ def command_line(
     entry = settings.entry
     given = settings.given
     words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
+    words += model.options
     for name in given.properties or settings.lent_properties:
         words += ["--property", name]
     if engine != EXPLORE:
         words += ["--engine", engine]
-    elif settings.symmetry is not None and not (entry and settings.symmetry is entry.symmetry):
+    usual = entry.symmetry if entry else model.declares_symmetry or None
+    has_option = engine == EXPLORE or given.symmetry is not None
+    if has_option and settings.symmetry not in (None, usual):
         words.append("--symmetry" if settings.symmetry else "--no-symmetry")
     if given.partial_order is not None:
         words.append("--partial-order" if given.partial_order else "--no-partial-order")

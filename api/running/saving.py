@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 
 from ...support.errors import UsageError
 from ...traces.itf.document import ItfDocument, document_of
-from ...traces.trace import Setting, Trace
+from ...traces.trace import Setting, Trace, setting_text
+from ..catalog.loading import split_module
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, with_defaults
@@ -102,10 +103,12 @@ def file_name(
     usual = with_defaults(model, entry.parameters if entry is not None else {})
     for parameter, value in parameters.items():
         if value != usual.get(parameter):
-            parts.append(f"{parameter}-{str(value).lower()}")
+            parts.append(f"{parameter}-{setting_text(value)}")
     parts += [flaw for flaw in settings.flaws if entry is None or flaw not in entry.flaws]
-    if bool(settings.symmetry) is not bool(same is not None and same.symmetry):
+    is_reduced = model.declares_symmetry if same is None or same.symmetry is None else same.symmetry
+    if bool(settings.symmetry) is not is_reduced:
         parts.append("symmetry" if settings.symmetry else "no-symmetry")
+    parts += [option.lstrip("-") for option in model.options]
     if engine != EXPLORE:
         parts.append(engine)
     parts.append(property_name)
@@ -119,6 +122,9 @@ def saved_of(model: Model, folder: Path) -> list[Path]:
 
 
 def _name_parts(model: Model) -> list[str]:
+    if (files := split_module(model.name)) is not None:
+        module, cfg = files
+        return [module.stem, cfg.removesuffix(".cfg")] if cfg else [module.stem]
     file, _, name = model.name.rpartition(":")
     return [Path(file).stem.strip("<>"), name] if file else [model.name]
 

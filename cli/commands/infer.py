@@ -96,5 +96,5 @@ def _details(report: InferenceReport) -> Iterator[ScreenSection]:
     if report.out is not None:
         yield f"the invariants are in {report.out}"
     if report.lemmas and report.result.verdict is Verdict.HOLDS:
-        yield f"paste the invariants into the class {report.model.spec.__name__}"
+        yield f"paste the invariants into the class {report.model.spec_name}"
         yield to_copy("then check:", report.proof_command)

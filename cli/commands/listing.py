@@ -85,7 +85,7 @@ def describe(model: Model) -> dict[str, Any]:
         "name": model.name,
         "title": manifest.title if manifest else "",
         "source": manifest.source if manifest else "",
-        "spec": f"{model.spec.__module__}:{model.spec.__name__}",
+        "spec": f"{model.spec.__module__}:{model.spec_name}",
         "parameters": [
             {
                 "name": p.name,
@@ -152,7 +152,7 @@ def _description(model: Model) -> Iterator[ScreenSection]:
     nearest = model.nearest
     sections = {
         "source": [(source, "")] if source else [],
-        "spec": [(f"{model.spec.__module__}:{model.spec.__name__}", "")],
+        "spec": [(f"{model.spec.__module__}:{model.spec_name}", "")],
         "parameters": [
             (_parameter(parameter), _range(parameter)) for parameter in model.parameters.values()
         ],

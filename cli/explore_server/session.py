@@ -32,7 +32,6 @@ from ...support.limits import Limit, LimitReached
 from ...support.omissions import Omission, doubt_lines
 from ...support.plurals import counted
 from ...traces import itf
-from ...traces.display.glossary import roles_of
 from ...traces.itf.document import document_of, read_document
 from ...traces.trace import Trace, TraceError, TraceMeta, stored
 from .questions import ExploreOptions, WebUiRequest
@@ -183,7 +182,7 @@ class _OpenedInstance:
             parameters=stored(self.instance.parameters),
             flaws=self.instance.flaws,
             processes=self.instance.processes,
-            roles=roles_of(self.model.spec),
+            roles=self.model.roles,
         )
 
     def walked(self, question: WebUiRequest) -> tuple[NamedPath, Trace, str]:

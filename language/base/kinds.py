@@ -10,6 +10,10 @@ ASSERTIONS = "assertions"
 """The name under which results and manifests list the assertions of a spec's steps."""
 
 
+class Verbatim(str):
+    """The value of a parameter in the syntax of its spec, which is shown as it is."""
+
+
 @dataclass(frozen=True)
 class SourceSpan:
     """A piece of a source file. Lines and columns count from 1; `end_column` is past it."""

@@ -173,7 +173,7 @@ def _claim(
     text = reader.definitions[symbol].text or name
     assumed = []
     if getattr(mark.kind, "of_runs", False):
-        owner = next((owner for owner in model.spec.__mro__ if name in vars(owner)), None)
+        owner = next((owner for owner in model.classes if name in vars(owner)), None)
         names = assumed_by(model.spec, owner, written)
         mark = replace(mark, assuming=names)
         assumed = sorted({fairness_text(outline.fairness[key]) for key in names})

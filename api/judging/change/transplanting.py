@@ -21,7 +21,7 @@ from ....language.declare.declarations import MethodRole, constraint, mark_of, m
 from ....language.declare.flaws import GENERATED
 from ....language.process.declaration import ProcessMethod
 from ....support.errors import UsageError
-from ...catalog.registry import Model
+from ...catalog.registry import Model, with_class
 from .definitions import SYMBOL, DefinitionKind, symbols_in
 from .outline import DesignOutline
 from .reading import DefinitionReader
@@ -225,4 +225,4 @@ def _extended(model: Model, members: Mapping[str, object]) -> Model:
     spec = model.spec
     same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
     body = {**same, GENERATED: True, **members}
-    return replace(model, spec=type(spec.__name__, (spec,), body)) if members else model
+    return with_class(model, type(spec.__name__, (spec,), body)) if members else model

@@ -1,0 +1,280 @@
+"""A TLA+ module with one of its configurations as a `Model`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, fields, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from ...checkers.result import PYTHON, SWARM
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.kinds import SourceSpan
+from ...language.declare.flaws import manifest_beside
+from ...language.tlaplus.constants import is_node_set, parsed_setting
+from ...language.tlaplus.core.specification import Specification
+from ...language.tlaplus.instance import ModuleInstance, ModuleSource
+from ...support.errors import UsageError
+from ...support.files import from_here
+from ...support.omissions import SourceLine
+from ...support.suggestions import unknown
+from ...traces.trace import Setting
+from .manifest import InstanceEntry, Manifest, ManifestError, describes_a_model, load
+from .model import Model, Parameter
+from .properties import PropertyInfo
+
+SEARCH_PATH = "QUORATE_TLA_PATH"
+"""The environment variable with further folders of modules."""
+
+
+@dataclass(frozen=True)
+class ModuleModel(Model):
+    """A spec in TLA+. It is read on first use, with the constants in `given`.
+
+    If the user has named the configuration, it `is_pinned`, and no instance can change it.
+    """
+
+    source: ModuleSource
+    is_pinned: bool = False
+    given: Mapping[str, Setting] = field(default_factory=dict)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Leave out what was read: the process that gets the model reads its own files."""
+        return ModuleModel, tuple(getattr(self, each.name) for each in fields(self))
+
+    @cached_property
+    def _instance(self) -> ModuleInstance:
+        instance = self.source.instance(self.given)
+        if self.manifest is not None:
+            _require_names(self.manifest, instance)
+        return instance
+
+    @property
+    def specification(self) -> Specification:
+        """The actions and claims. Raises UsageError, SpecErrors."""
+        return self._instance.specification
+
+    @property
+    def spec_name(self) -> str:
+        """See `Model`."""
+        return self.source.path.stem
+
+    @cached_property
+    def parameters(self) -> dict[str, Parameter]:
+        """The constants to which the configuration gives values."""
+        found = {}
+        for name, default in self.source.defaults.items():
+            kind = "value" if isinstance(default, str) else type(default).__name__
+            if is_node_set(self.source.constants[name]):
+                kind = "nodes"
+            found[name] = Parameter(name, kind, type(default), default, parse=parsed_setting)
+        return found
+
+    def settable(self, name: str) -> Parameter:
+        """A configuration can override any definition. The reader refuses unknown names."""
+        return Parameter(name, "value", str, None, parse=parsed_setting)
+
+    @cached_property
+    def properties(self) -> dict[str, PropertyInfo]:
+        """The claims, and the properties of which a part cannot be decided."""
+        found = {
+            claim.name: PropertyInfo(claim.name, claim.kind.value, "")
+            for claim in self.specification.claims
+        }
+        for part in self.specification.unchecked:
+            found.setdefault(part.source, PropertyInfo(part.source, "unchecked", part.reason))
+        return found
+
+    def parts_of(self, names: Iterable[str]) -> list[str]:
+        """The claims into which some properties are split."""
+        named = set(names)
+        return [claim.name for claim in self.specification.claims if claim.source in named]
+
+    @property
+    def files(self) -> tuple[Path, ...]:
+        """See `Model`."""
+        return self.specification.module.files
+
+    @property
+    def action_places(self) -> Mapping[str, SourceLine]:
+        """See `Model`."""
+        return {action.name: _line(action.span) for action in self.specification.actions}
+
+    def place_of(self, claim: str) -> SourceLine:
+        """See `Model`."""
+        spans = {part.source: part.span for part in self.specification.unchecked}
+        spans |= {part.name: part.span for part in self.specification.claims}
+        return _line(spans[claim])
+
+    def declaration_of(self, variable: str) -> SourceLine | None:
+        """See `Model`."""
+        variables = self.specification.module.variables
+        return next((_line(each.span) for each in variables if each.name == variable), None)
+
+    def runnable(self, parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> ModuleInstance:
+        """See `Model`."""
+        if flaws:
+            raise unknown(f"flaw of {self.name}", flaws[0], ())
+        if repr(self.source.overrides(parameters)) == repr(self.source.overrides(self.given)):
+            return self._instance
+        return replace(self, given=parameters)._instance
+
+    def interpreted(
+        self,
+        parameters: Mapping[str, Any],
+        flaws: tuple[str, ...],
+        refused: SpecErrors | None = None,
+    ) -> ModuleInstance:
+        """See `Model`."""
+        del refused  # Only a search compiles a module.
+        return self.runnable(parameters, flaws)
+
+    @property
+    def engines(self) -> tuple[str, ...]:
+        """See `Model`."""
+        return "explore", PYTHON, SWARM
+
+    @property
+    def checks_deadlock(self) -> bool:
+        """See `Model`."""
+        return self.specification.module.check_deadlock
+
+    @property
+    def declares_symmetry(self) -> bool:
+        """See `Model`."""
+        return self.specification.module.symmetry is not None
+
+    @property
+    def options(self) -> tuple[str, ...]:
+        """See `Model`."""
+        return () if self.source.uses_view else ("--no-view",)
+
+    def without_view(self) -> ModuleModel:
+        """See `Model`."""
+        return replace(self, source=replace(self.source, uses_view=False))
+
+    @cached_property
+    def nearest(self) -> Manifest | None:
+        """The manifest, with only the instances that have this configuration."""
+        if self.manifest is None:
+            return None
+        own = (entry for entry in self.manifest.instances if self._has_configuration_of(entry))
+        return replace(self.manifest, instances=tuple(own))
+
+    @property
+    def instances(self) -> tuple[InstanceEntry, ...]:
+        """The instances that have this configuration."""
+        return self.nearest.instances if self.nearest else ()
+
+    def instance(self, name: str) -> InstanceEntry:
+        """See `Model`."""
+        entry = self.manifest.instance(name) if self.manifest else super().instance(name)
+        if not self._has_configuration_of(entry):
+            theirs = self._configuration_of(entry)
+            raise UsageError(f"the instance {name} has the configuration {theirs}, not {self._cfg}")
+        return entry
+
+    def for_instance(self, name: str | None, set_: Iterable[str] = ()) -> ModuleModel:
+        """See `Model`."""
+        parts = (text.partition("=") for text in set_)
+        given = {constant.strip(): value for constant, equals, value in parts if equals}
+        if name is None or self.manifest is None:
+            return replace(self, given={**self.given, **given}) if given else self
+        entry = self.instance(name) if self.is_pinned else self.manifest.instance(name)
+        model = (
+            self if self._has_configuration_of(entry) else self._with(self._configuration_of(entry))
+        )
+        source = replace(model.source, uses_view=entry.view)
+        return replace(model, source=source, given={**entry.parameters, **given})
+
+    @property
+    def _cfg(self) -> Path:
+        return self.source.cfg or self.source.path.with_suffix(".cfg")
+
+    def _configuration_of(self, entry: InstanceEntry) -> Path:
+        return _configuration(self.source.path, self.manifest, entry)
+
+    def _has_configuration_of(self, entry: InstanceEntry) -> bool:
+        return _is_same(self._configuration_of(entry), self._cfg)
+
+    def _with(self, cfg: Path) -> ModuleModel:
+        path = self.source.path
+        name = f"{path}:{os.path.relpath(cfg, path.parent)}"
+        if not _is_same(cfg, path.with_suffix(".cfg")):
+            return replace(self, name=name, source=replace(self.source, cfg=cfg))
+        entries = self.manifest.instances[:1] if self.manifest else ()
+        if all(_is_same(cfg, self._configuration_of(entry)) for entry in entries):
+            name = str(path)
+        return replace(self, name=name, source=replace(self.source, cfg=None))
+
+
+def find_module(path: Path, cfg: str) -> ModuleModel:
+    """The model of a module, with the manifest beside it. Raises UsageError."""
+    _require_file(path)
+    beside = manifest_beside(path)
+    manifest = load(beside) if beside.is_file() and describes_a_model(beside) else None
+    is_about_it = manifest and manifest.module and _is_same(manifest.module, path)
+    return module_model(path, cfg, manifest if is_about_it else None)
+
+
+def module_model(path: Path, cfg: str, manifest: Manifest | None) -> ModuleModel:
+    """The model of a module. `cfg` is from its folder; the default is the first instance's."""
+    _require_file(path)
+    folders = [
+        Path(folder) for folder in os.environ.get(SEARCH_PATH, "").split(os.pathsep) if folder
+    ]
+    source = ModuleSource(path, search_path=tuple(folders))
+    if manifest is not None:
+        own = [manifest.path.parent / folder for folder in manifest.module_path]
+        for folder in own:
+            if not os.path.isdir(folder):
+                raise ManifestError(f"{manifest.path}: [model] module_path: {folder} is no folder")
+        source = ModuleSource(path, None, (*own, *folders), manifest.kinds, manifest.grow)
+    model = ModuleModel(str(path), manifest, {}, source, is_pinned=bool(cfg))
+    entries = manifest.instances if manifest else ()
+    if cfg:
+        file = Path(os.path.normpath(path.parent / cfg))
+        _require_file(file)
+        model = model._with(file)
+        entries = model.instances
+    return model.for_instance(entries[0].name) if entries else model
+
+
+def _configuration(module: Path, manifest: Manifest | None, entry: InstanceEntry) -> Path:
+    if manifest is None or not entry.cfg:
+        return module.with_suffix(".cfg")
+    return manifest.path.parent / entry.cfg
+
+
+def _is_same(file: Path, other: Path) -> bool:
+    return os.path.realpath(file) == os.path.realpath(other)
+
+
+def _require_file(path: Path) -> None:
+    if not os.path.isfile(path):
+        raise UsageError(f"{path}: no such file")
+
+
+def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:
+    """Raise ManifestError for a name in the manifest that the module lacks."""
+    module = instance.specification.module
+    actions = [action.name for action in instance.specification.actions]
+    # Another configuration may have other actions.
+    has_others = len({entry.cfg for entry in manifest.instances}) > 1
+    for name in manifest.kinds:
+        if name not in actions and not (has_others and name in module.definitions):
+            error = unknown(f"action of {module.name}", name, actions)
+            raise ManifestError(f"{manifest.path}: [kinds]: {error}")
+    for name in manifest.grow:
+        if name not in instance.parameters:
+            error = unknown(f"constant of {module.name}", name, module.constants)
+            raise ManifestError(f"{manifest.path}: [model] grow: {error}")
+        if isinstance(instance.source.defaults.get(name), bool | str):
+            problem = f"{name} is neither a number nor a set of model values"
+            raise ManifestError(f"{manifest.path}: [model] grow: {problem}")
+
+
+def _line(span: SourceSpan) -> SourceLine:
+    return SourceLine(from_here(span.file), span.line)

@@ -1,0 +1,180 @@
+"""A module with its configuration as an `Instance`, whose semantics is the evaluator."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, fields, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from ...support.errors import UsageError
+from ..base.kinds import Kind
+from ..instance import Instance
+from ..ir import nodes
+from ..outline import OBJECT, UNSEEN, SpecOutline, UncompiledProperty
+from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
+from .core.specification import ConfiguredModule, Specification
+from .core.terms import Literal
+from .core.values import ModelValue, Value
+from .evaluation.errors import EvaluationError
+from .evaluation.evaluator import Evaluator
+from .formulas.specifying import specification_of
+from .modules.reading import read_module
+from .semantics import ModuleSemantics
+
+
+@dataclass(frozen=True)
+class ModuleSource:
+    """The files of a spec, and what TLA+ cannot say about it.
+
+    `kinds` are those of its actions. Tests of code may raise the `growing` constants.
+    """
+
+    path: Path
+    cfg: Path | None = None
+    search_path: tuple[Path, ...] = ()
+    kinds: Mapping[str, Kind] = field(default_factory=dict)
+    growing: tuple[str, ...] = ()
+    uses_view: bool = True
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return ModuleSource, tuple(getattr(self, each.name) for each in fields(self))
+
+    @cached_property
+    def _configured(self) -> ConfiguredModule:
+        return read_module(self.path, self.cfg, {}, self.search_path)
+
+    @cached_property
+    def constants(self) -> dict[str, Value]:
+        """The values that the configuration assigns, and those of the growing constants."""
+        assigned = {
+            name: definition.body.value
+            for name, definition in self._configured.constants.items()
+            if isinstance(definition.body, Literal)
+        }
+        assigned |= {name: self._evaluated(name) for name in self.growing if name not in assigned}
+        return {n: value for n, value in assigned.items() if value not in (None, ModelValue(n))}
+
+    @cached_property
+    def defaults(self) -> dict[str, Setting]:
+        """The `constants` as parameters."""
+        order = self._configured.order
+        return {name: setting_of(value, order) for name, value in self.constants.items()}
+
+    def _evaluated(self, name: str) -> Value | None:
+        """The value of a constant, if it has a small one."""
+        definition = self._configured.constants.get(name)
+        if definition is None or definition.parameters:
+            return None
+        try:
+            return Evaluator(self._configured).constant(definition.body, limit=MOST_MODEL_VALUES)
+        except EvaluationError:
+            return None
+
+    def overrides(self, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+        """The parameters that differ from the configuration."""
+        given = {name: parsed_setting(value) for name, value in parameters.items()}
+        # The texts are compared, since True equals 1.
+        return {n: value for n, value in given.items() if repr(value) != repr(self.defaults.get(n))}
+
+    def _override_text(self, name: str, setting: Setting) -> str:
+        if isinstance(setting, bool):
+            return str(setting).upper()
+        if isinstance(setting, str):
+            return str(setting)
+        value = self.constants[name] if name in self.constants else self._evaluated(name)
+        if is_node_set(value):
+            order = self._configured.order
+            members = [member.name for member in order.sorted(value or ())]
+            return resized(name, members, setting, members)
+        if type(value) is frozenset:
+            raise UsageError(
+                f"{name}={setting}: only a set of model values is given by its size; "
+                f"write the members of {name} in braces"
+            )
+        return str(setting)
+
+    def instance(self, parameters: Mapping[str, Setting] | None = None) -> ModuleInstance:
+        """The instance with some constants overridden. Raises UsageError, SpecErrors."""
+        overrides = self.overrides(parameters or {})
+        texts = {name: self._override_text(name, value) for name, value in overrides.items()}
+        module = self._configured
+        if texts:
+            module = read_module(self.path, self.cfg, texts, self.search_path)
+        evaluator = Evaluator(module)
+        specification = specification_of(module, evaluator)
+        if not self.uses_view:
+            specification = replace(specification, view=None)
+        semantics = ModuleSemantics(specification, evaluator, self.kinds)
+        return ModuleInstance(
+            spec=None,
+            name=module.name,
+            parameters=self.defaults | overrides,
+            flaws=(),
+            ir=_outline(semantics),
+            universe=semantics.form.universe,
+            source=self,
+            specification=specification,
+            module_evaluator=evaluator,
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class ModuleInstance(Instance):
+    """An instance of a module. Its IR is always an outline."""
+
+    source: ModuleSource
+    specification: Specification = field(compare=False, repr=False)
+    module_evaluator: Evaluator = field(compare=False, repr=False)
+
+    @property
+    def interpreter(self) -> str:
+        """See `Instance`."""
+        return "the evaluator"
+
+
+def _outline(semantics: ModuleSemantics) -> SpecOutline:
+    specification = semantics.specification
+    form = semantics.form
+    variables = (
+        nodes.Variable(variable.name, OBJECT, UNSEEN, span=variable.span)
+        for variable in specification.module.variables
+    )
+    actions = (
+        nodes.Action(
+            name=action.name,
+            kind=form.kinds.get(action.name, Kind.INTERNAL),
+            parameters=tuple(nodes.Parameter(name, OBJECT) for name in action.parameters),
+            body=(),
+            span=action.span,
+        )
+        for action in specification.actions
+    )
+    fairness = {
+        formula.name: nodes.Fairness(formula.name, formula.is_strong, (), (), formula.span)
+        for formula in specification.fairness
+    }
+    claims = (
+        UncompiledProperty(
+            name=claim.name,
+            kind=claim.kind,
+            predicate=UNSEEN,
+            span=claim.span,
+            when=UNSEEN if claim.when else None,
+            fairness=tuple(fairness) if claim.kind.of_runs else (),
+            cases=tuple(map(form.values, claim.cases.values)),
+            initially=claim.initially is not None,
+        )
+        for claim in specification.claims
+    )
+    return SpecOutline(
+        name=specification.module.name,
+        sorts=form.sorts,
+        variables=tuple(variables),
+        actions=tuple(actions),
+        constraint=UNSEEN if specification.constraint else None,
+        properties=tuple(claims),
+        fairness=tuple(fairness.values()),
+        semantics=semantics,
+    )
