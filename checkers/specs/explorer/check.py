@@ -229,7 +229,7 @@ class _Attempts:
         self._may_narrow, wide = False, attempt.compiled
         widths = first_widths(wide, attempt.search, _pilot_states(wide))
         with suppress(SpecErrors, LayoutError):
-            layout = StateLayout.of(narrowed(wide.native.spec, widths).ir.variables)
+            layout = StateLayout.of_spec(narrowed(wide.native.spec, widths).ir)
             if layout.words <= _WORTH * wide.native.words:
                 self._fresh_code = self._code(widths)
         return self._fresh_code is not None

@@ -16,6 +16,7 @@ from ....support.errors import UsageError
 from .bfs.search import SearchHit
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly
+from .lowering.claims import needs_whole_graph
 from .lowering.equivariance import NOTHING_COMPARED
 from .narrowing.widths import DECLARED, Widths
 from .states.layout import LayoutError
@@ -69,6 +70,8 @@ class CompiledCheck:
         """
         try:
             ir = restricted_to(instance.ir, names)
+            if ir.hidden and needs_whole_graph(ir):
+                ir = replace(ir, hidden=())
             reduction = None
             if symmetry:
                 reduction = SymmetryReduction.of(ir, doubted, any_order=any_order, rules=rules)
@@ -107,6 +110,7 @@ class CompiledCheck:
         addresses = native.addresses
         return SpecEntryPoints(
             words=native.words,
+            hidden_words=native.codec.layout.hidden_words,
             actions=len(native.spec.actions),
             counters=native.counters,
             first_branch=len(native.spec.actions) + len(native.bounds),

@@ -162,6 +162,7 @@ TREE_FILL = 11  # how many they are
 TREE_BATCH = 12  # and may be
 TREE_STALE = 13  # for each node, halves: how many of them need a new value there, and which
 TREE_WORK = 14  # two words for each of them
+TREE_HIDDEN = 15  # by the number of a view, a half: 1 + that of its hidden part; 0 without views
 TREE_FIELDS = 16
 
 SHAPE_PARENT = 0

@@ -40,7 +40,7 @@ def require_symmetry_held(compiled: CompiledCheck, search: BreadthFirstSearch) -
 
 def require_symmetry(compiled: CompiledCheck, space: StateStore) -> None:
     """Raise InternalDisagreement where two states that count as one are not alike."""
-    if not compiled.symmetric:
+    if not compiled.symmetric or compiled.native.spec.trusts_symmetry:
         return
     chance = random.Random(2)
     mirror = _SymmetrySpotCheck(compiled, chance)

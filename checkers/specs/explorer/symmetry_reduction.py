@@ -6,6 +6,9 @@ several elements meet a condition, that is watched in every state: the spec gets
 the loop that fails then, and the search starts again without trusting that loop. Any other
 action or predicate in doubt is compared on all renamings of each state, if these are few
 (`lowering/equivariance.py`).
+
+A spec that trusts its symmetry is not analysed. It loses the reduction for claims about runs, and
+once a counterexample turns out to be no real run.
 """
 
 from __future__ import annotations
@@ -45,7 +48,7 @@ from ....language.symmetry.order_dependence import (
 from ....language.values.labels import Trap
 from ...errors import AsymmetricSpec
 from ...result import SymmetryObstacle
-from .lowering.claims import roles
+from .lowering.claims import needs_whole_graph, roles
 from .lowering.equivariance import NOTHING_COMPARED, ComparedUnits, difference_in
 
 N = TypeVar("N")
@@ -56,6 +59,9 @@ MOST_RENAMINGS = 144
 
 Doubted = For | Fairness | SpecUnit
 """A watched loop or a compared unit that has told nodes apart, or a fairness that needs to."""
+
+TRUST = SpecUnit("trust")
+"""Stands for a trusted symmetry among the doubted."""
 
 
 class SymmetryRules(IntEnum):
@@ -103,6 +109,8 @@ class SymmetryReduction:
         With `any_order`, loops are not looked at: each may take a set in whatever order it meets
         it.
         """
+        if ir.trusts_symmetry or any(not role.is_transition for role in roles(ir)):
+            return cls._unanalysed(ir, doubted)
         found = [] if any_order else dependences(ir, lists_as_bags=rules >= SymmetryRules.LISTS)
         certain = [asymmetry_error(one) for one in found if one.trouble and one.trouble.surely]
         if certain:
@@ -134,6 +142,19 @@ class SymmetryReduction:
         if sorts:
             ir = with_sorts(ir, lambda s: replace(s, ordered=True) if s.name in sorts else s)
         return cls(ir, watched, tuple(_each_once(reasons)), compared)
+
+    @classmethod
+    def _unanalysed(cls, ir: SpecIR, doubted: Sequence[Doubted]) -> SymmetryReduction:
+        if doubted:
+            message = "the spec is not symmetric, since a counterexample was no real run"
+            advice = "all states were searched instead"
+        elif needs_whole_graph(ir):
+            message = "renaming may change the verdict on a claim of progress"
+            advice = "check the other properties separately to keep the reduction for them"
+        else:
+            return cls(ir, {}, ())
+        ordered = with_sorts(ir, lambda sort: replace(sort, ordered=True))
+        return cls(ordered, {}, (Diagnostic(Code.ORDER, message, None, advice),))
 
     def require_held(self, trap: Trap) -> None:
         """Raise SymmetryUnsound for the trap of a watched loop or of a compared unit."""

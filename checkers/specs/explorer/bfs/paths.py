@@ -7,6 +7,7 @@ that a path depends neither on the number of workers nor on the order of the sea
 
 from __future__ import annotations
 
+from ....errors import InternalDisagreement
 from ..store.interface import StateStore
 from ..threads.workers import Words
 
@@ -20,7 +21,7 @@ def path_to(space: StateStore, target: Words, level: int) -> list[Words]:
     for earlier in range(level - 1, 0, -1):
         before = space.before(path[-1], earlier)
         if before is None:
-            raise RuntimeError(f"no state of level {earlier} leads to a state of the next")
+            raise InternalDisagreement(f"no state of level {earlier} leads to a state of the next")
         path.append(before)
     path.reverse()
     return path

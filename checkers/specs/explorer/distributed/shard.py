@@ -129,12 +129,13 @@ class StateShard(LocalStateStore):
     def _divide(self, worker: SearchWorker, keys: KeyArray) -> list[Parcel]:
         route, words = self._stored.sorter.kernels["route"], self._pool.functions.words
         parcels: list[Parcel] = [[] for _ in range(self._parts)]
+        visible = words - self._pool.functions.hidden_words
         compress, step = zstandard.ZstdCompressor(1).compress, _PIECE // (8 * words) + 1
         for first in range(0, keys.size, step):
             count = min(step, keys.size - first)
             states = self._stored.rows(KeyArray(keys.address + 8 * first, count), worker)
             places, divided = AlignedBuffer(self._parts), ctypes.create_string_buffer(len(states))
-            arguments = address_of(states), count, words, self._parts, places.address
+            arguments = address_of(states), count, words, visible, self._parts, places.address
             route(*arguments, 0)
             starts = list(accumulate(places.words, initial=0))
             places.words[:] = starts[:-1]

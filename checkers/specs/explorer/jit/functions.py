@@ -29,6 +29,7 @@ class SpecEntryPoints:
     It may use `scratch` more words behind those. `unbounded` is `expand` without the `within`s.
     `step_reads` are a word and a mask with all that step properties and refinements read, if one
     word has that; otherwise the mask is 0. The counters of branches begin at `first_branch`.
+    The last `hidden_words` of a state do not tell it from others.
     """
 
     words: int
@@ -49,6 +50,7 @@ class SpecEntryPoints:
     unbounded: int = 0
     step_reads: tuple[int, int] = (0, 0)
     first_branch: int = 0
+    hidden_words: int = 0
 
     def moved(self, addresses: Mapping[int, int]) -> SpecEntryPoints:
         """The functions that a search calls, at other addresses."""

@@ -37,7 +37,7 @@ _NAMES = {
     "swarm": ("walk",),
 }
 
-_ARGUMENTS = 6  # at most; a C function ignores those that it does not have
+_ARGUMENTS = 7  # at most; a C function ignores those that it does not have
 _PROTOTYPE = ctypes.CFUNCTYPE(*[ctypes.c_int64] * (1 + _ARGUMENTS))
 _MAGIC = b"quorate kernels\n"
 

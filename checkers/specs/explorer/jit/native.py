@@ -305,7 +305,7 @@ class _CompilationInput:
         wanted = tuple(tuple(names) for names in subsets)
         kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
         facts = _facts(ir, wanted, layout) + kinds + repr(sites) + repr(compared)
-        layout = layout or StateLayout.of(ir.variables)
+        layout = layout or StateLayout.of_spec(ir)
         universe, folder = universe or Universe.of(ir), folder or cache_directory()
         return cls(
             ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, compared, facts

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from .....language.ir.nodes import Property, PropertyKind
 from .....traces.trace import Trace
+from ....errors import InternalDisagreement
 from ....result import NOT_EXPANDED, PropertyVerdict, unreached
 from ... import assertions
 from ..bfs.paths import path_to
@@ -13,6 +14,7 @@ from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit
 from ..compiled import CompiledCheck
 from ..counterexamples import TraceBuilder
 from ..symmetry_checks import require_symmetry, require_symmetry_held
+from ..symmetry_reduction import TRUST, SymmetryUnsound
 from .verdicts import PropertyVerdicts
 from .violations import ViolationReporter, require_set_capacity
 
@@ -41,9 +43,14 @@ class PropertyJudge:
         require_symmetry_held(self.compiled, self.search)
         if reason not in (SearchEnd.INTERRUPTED, SearchEnd.STORE) and not self.search.findings:
             require_symmetry(self.compiled, self.search.space)
-        for finding in self.search.findings:
-            self._reporter.report(finding)
-        self.decide(reason)
+        try:
+            for finding in self.search.findings:
+                self._reporter.report(finding)
+            self.decide(reason)
+        except InternalDisagreement:
+            if self.compiled.symmetric and self.compiled.native.spec.trusts_symmetry:
+                raise SymmetryUnsound(TRUST) from None
+            raise
         if reason is SearchEnd.COMPLETE and self.search.figures.generated:
             self._decide_on_graph()
 

@@ -8,6 +8,10 @@ of the root is the key of the state.
 Each worker keeps the values of one state, the current one. Another state is encoded along the
 paths from the leaves in which the two differ. That is done for a batch of states at once, node by
 node, so that their lookups wait for memory together.
+
+NOTE(views): if a spec hides variables, the root's upper child is the *view*, which has all others,
+and its lower child has the hidden ones. The first state that is encoded with a view fixes its
+hidden part. All states with that view then get the same key, so tables and runs know nothing of it.
 """
 
 from __future__ import annotations
@@ -24,6 +28,7 @@ from ..control import (
     SHAPE_SKIP,
     TREE_BATCH,
     TREE_FILL,
+    TREE_HIDDEN,
     TREE_INDEX,
     TREE_LEAVES,
     TREE_LIMIT,
@@ -166,18 +171,46 @@ def _renew(tree, node):  # type: ignore[no-untyped-def]
 
 
 @njit
+def _drop_known_views(tree, node, view):  # type: ignore[no-untyped-def]
+    """Take the states with a known view off a hidden node's list, so that they add no pairs."""
+    stale = _stale_at(tree, node)
+    kept = 0
+    for k in range(load_half(stale, 0)):
+        number = load_half(stale, 1 + k)
+        values = peek(tree, TREE_STAGED) + 8 * peek(tree, TREE_LEAVES) * number
+        store_half(stale, 1 + kept, number)
+        kept += int64(acquire_half(peek(tree, TREE_HIDDEN), load_half(values, view)) == 0)
+    store_half(stale, 0, kept)
+
+
+@njit
+def _use_first_hidden(hidden, keys, count):  # type: ignore[no-untyped-def]
+    """Give each key the hidden part that its view has had first."""
+    for k in range(count):
+        view = peek(keys, k) >> 32 & _HALF
+        while acquire_half(hidden, view) == 0:
+            exchange_half(hidden, view, 0, (peek(keys, k) & _HALF) + 1)
+        poke(keys, k, view << 32 | acquire_half(hidden, view) - 1)
+
+
+@njit
 def encode(tree, keys):  # type: ignore[no-untyped-def]
     """Write the keys of the staged states, which empties the batch. Returns how many."""
     leaves, count = peek(tree, TREE_LEAVES), peek(tree, TREE_FILL)
     root = 2 * leaves - 2
-    for node in range(leaves, root):
-        if load_half(_stale_at(tree, node), 0) != 0:
-            _renew(tree, node)
     about = peek(tree, TREE_SHAPE) + 4 * SHAPE_FIELDS * root
     high, low = load_half(about, SHAPE_HIGH), load_half(about, SHAPE_LOW)
+    hidden = peek(tree, TREE_HIDDEN)
+    for node in range(leaves, root):
+        if load_half(_stale_at(tree, node), 0) != 0:
+            if hidden != 0 and node > high:
+                _drop_known_views(tree, node, high)
+            _renew(tree, node)
     for k in range(count):
         values = peek(tree, TREE_STAGED) + 8 * leaves * k
         poke(keys, k, load_half(values, high) << 32 | load_half(values, low))
+    if hidden != 0:
+        _use_first_hidden(hidden, keys, count)
     store_half(_stale_at(tree, root), 0, 0)
     poke(tree, TREE_FILL, 0)
     return count

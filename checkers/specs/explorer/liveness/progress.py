@@ -120,6 +120,11 @@ class LivenessBatchCheck:
         row[f.ROLE_FAULT] = f.FAULT * role.action.kind.is_fault
         row[f.ROLE_OBLIGATION] = -1 if role.key else 0
         row[f.ROLE_CUTS] = self._mask(lambda claim: not is_budget(self._spec, claim, role.action))
+        if not role.is_transition:
+            row[f.ROLE_CUTS] = 0
+            # Its edges are then faults unless another action has them too.
+            has_faults = any(action.kind.is_fault for action in self._spec.actions)
+            row[f.ROLE_FAULT] = f.FAULT if has_faults else 0
         if (fairness := role.fairness) is not None:
             row[f.ROLE_CASES] = self._mask(lambda claim: fairness.name in claim.fairness)
             row[f.ROLE_STRONG] = int(fairness.strong)
@@ -238,7 +243,8 @@ class LivenessBatchCheck:
         """True if a run satisfies the assumptions or leaves the bounds, after `when` was true."""
         graph, fairness = self._graph, assumed_fairness(self._spec, claim)
         forced = any(one.action.kind.is_fault and one.fairness in fairness for one in self._roles)
-        if claim.once is None and not (claim.faults_stop and forced):
+        can_be_taken = all(assumed.step is None for assumed in fairness)
+        if can_be_taken and claim.once is None and not (claim.faults_stop and forced):
             # Any run can go on fairly, by taking the enabled obligation that has waited longest.
             return graph.states > 0
         self._ask(cases, hopeless=True, anywhere=anywhere or claim.when is None)

@@ -14,6 +14,7 @@ from functools import reduce
 from itertools import accumulate, pairwise
 from operator import or_
 
+from .....language.ir.types import cardinality
 from .. import control as c
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchHit
 from ..jit.codegen import FAST, QUICK
@@ -78,7 +79,7 @@ class LivenessGraph:
         self._actions: Sequence[int] = ()
         self._pool = ThreadPoolExecutor(len(workers))
         search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
-        self._describe()
+        self._describe(roles)
         self[f.KEY_WORDS] = key_words(roles)
         assumed = len({one.fairness for one in roles})
         each = 8 * (f.ENTRY_KEY + self[f.KEY_WORDS]) * assumed * len(workers)
@@ -102,10 +103,13 @@ class LivenessGraph:
 
     # Memory
 
-    def _describe(self) -> None:
+    def _describe(self, roles: list[FairActionRole]) -> None:
         words = self[f.WORDS] = self.search.functions.words
         self[f.STATES], self[f.INITIAL_END] = self.states, self._starts[min(1, self.states)]
-        self[f.RAW_LIMIT] = self.search.space.counters().successors
+        # Each obligation of a fair step may write the successors of a state again.
+        keys = [role.key for role in roles if not role.is_transition]
+        copies = 1 + sum(cardinality(key[0].type) if key else 1 for key in keys)
+        self[f.RAW_LIMIT] = copies * self.search.space.counters().successors
         self.search.charge(8 * words * self.states)
         self._reserve(f.ROWS, 8 * words * self.states, whole=True)
         at = self[f.ROWS]

@@ -34,6 +34,12 @@ def batches(spec: SpecIR) -> list[Batch]:
     return found
 
 
+def needs_whole_graph(spec: SpecIR) -> bool:
+    """True if a claim is about runs, which a reduction that is only trusted may not keep."""
+    kinds = (claim.kind for claim in spec.properties)
+    return any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
+
+
 def conditions(batch: Batch) -> dict[Expr | None, int]:
     """The distinct conditions of a batch, each with the marks that it flips. None is true."""
     found: dict[Expr | None, int] = {None: (1 << len(batch)) - 1 << f.UNMET}
@@ -51,9 +57,14 @@ class FairActionRole(NamedTuple):
     fairness: Fairness | None
     key: tuple[Parameter, ...]
 
+    @property
+    def is_transition(self) -> bool:
+        """False for the `step` of a fairness."""
+        return self.fairness is None or self.fairness.step is None
+
 
 def roles(spec: SpecIR) -> list[FairActionRole]:
-    """The roles of all actions; none if the spec has no claim of progress."""
+    """The roles of all actions and fair steps; none if the spec has no claim of progress."""
     claims = [one for one in spec.properties if one.kind.of_runs]
     used = [one for one in spec.fairness if any(one.name in claim.fairness for claim in claims)]
     found: list[FairActionRole] = []
@@ -66,6 +77,9 @@ def roles(spec: SpecIR) -> list[FairActionRole]:
             for one in used
             if action.name in one.actions
         ] or [FairActionRole(action, None, ())]
+    for fairness in used:
+        if fairness.step is not None:
+            found.append(FairActionRole(fairness.step, fairness, fairness.step.parameters))
     return found
 
 
@@ -76,11 +90,11 @@ def key_words(every: list[FairActionRole]) -> int:
 
 @dataclass
 class FairnessLogEmitter:
-    """Writes the log entries of one action, where bit 1 of `%keep` asks for them."""
+    """Writes the log entries of the `own` roles, where bit 1 of `%keep` asks for them."""
 
     cx: LoweringContext
     every: list[FairActionRole]
-    action: Action
+    own: list[int]
     log: Pointer
     full: str
 
@@ -96,7 +110,7 @@ class FairnessLogEmitter:
     def _write(self, place: Word, counts: Word) -> None:
         fn = self.cx.fn
         size = f.ENTRY_KEY + key_words(self.every)
-        own = [pair for pair in enumerate(self.every) if pair[1].action.name == self.action.name]
+        own = [(number, self.every[number]) for number in self.own]
         fill, limit = (fn.load(fn.offset(self.log, at)) for at in (f.LOG_FILL, f.LOG_LIMIT))
         fits = fn.block()
         fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), fits, self.full)

@@ -51,7 +51,7 @@ from .....language.symmetry.order_dependence import SpecUnit
 from .....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
 from ..states.layout import DENSE_LIMIT, BitLayout, LayoutError, StateLayout, layout_of
-from . import collections, marks, shapes
+from . import collections, fair_steps, marks, shapes
 from .access import LlvmValue, write
 from .claims import FairActionRole, FairnessLogEmitter, batches, conditions, roles
 from .context import LoweringContext, TrapTable, state_places
@@ -125,6 +125,7 @@ class SpecFunctionEmitter:
         self.ifs = conditionals(self.spec)
         self.tables = SetFilterMaskBuilder(self.spec)
         self.roles = roles(self.spec)
+        self._fair_steps = [at for at, role in enumerate(self.roles) if not role.is_transition]
         self._sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
         self._comparing = EquivarianceEmitter(
             self.module, self.traps, self.layout.words, self._sorts, self.compared
@@ -134,6 +135,8 @@ class SpecFunctionEmitter:
         """Every function of the ABI but those that a spec has no use for."""
         for number, action in enumerate(self.spec.actions):
             self._action(number, action)
+        for number in self._fair_steps:
+            self._fair_step(number)
         everything = list(range(len(self.spec.actions)))
         self._expand("expand", everything)
         names = [action.name for action in self.spec.actions]
@@ -206,7 +209,12 @@ class SpecFunctionEmitter:
             cx.step_ends_at(after)
             if self.roles:
                 place = fn.offset("%taken", behind)
-                log = FairnessLogEmitter(cx, self.roles, action, place, successors.full)
+                own = [
+                    at
+                    for at, role in enumerate(self.roles)
+                    if role.is_transition and role.action is action
+                ]
+                log = FairnessLogEmitter(cx, self.roles, own, place, successors.full)
                 successors.log = log
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
             for one in late:
@@ -230,6 +238,33 @@ class SpecFunctionEmitter:
         fn.store("%trap", fn.load(cx.trap_slot))
         fn.give(fn.sub(-2, successors.count()))
 
+    def _fair_step(self, number: int) -> None:
+        """`fair.<role>`: see `fair_steps.py`."""
+        action = self.roles[number].action
+        fn = self.module.function(f"fair.{number}", fair_steps.PARAMETERS, "i64")
+        on_trap = fn.block()
+        end = fn.block()
+        cx = self._context(fn, on_trap)
+        given = cx.variables = state_places(self.layout, "%state", fn)
+        working = LlvmStateSlots.of(fn, self.layout, state_written(action.body))
+        matches = fair_steps.TransitionMatcher(fn, working, self.layout.words)
+        early, late, body = _split(action)
+
+        def at_binding(after: str) -> None:
+            cx.step_ends_at(after)
+            log = FairnessLogEmitter(cx, self.roles, [number], "%log", matches.full)
+            working.take(fn, "%state")
+            cx.variables = working.places(given)
+            StatementEmitter(cx, working).run((*late, *body), after, partial(matches.emit, log))
+            cx.variables = given
+
+        _ParameterLoopEmitter(cx, action.parameters, early, at_binding, action).write(0, end)
+        fn.at(on_trap)
+        fn.store("%trap", fn.load(cx.trap_slot))
+        fn.jump(end)
+        fn.at(end)
+        matches.finish()
+
     def _expand(self, name: str, actions: Sequence[int]) -> None:
         fn = self.module.function(name, EXPAND_PARAMETERS, "i64", internal=False)
         keep = fn.op("xor", fn.right("%limit", 62), 1)
@@ -249,6 +284,10 @@ class SpecFunctionEmitter:
                 fn.give(fn.sub(-2, result))
 
             fn.when(fn.compare("slt", count, 0), stopped)
+        if self._fair_steps:
+            counters = max(1, len(self.spec.actions) + len(self.bounds) + 2 * len(self.ifs))
+            log = fn.offset("%coverage", counters)
+            fn.when(logged, partial(fair_steps.log_all, fn, self._fair_steps, count, limit, log))
         fn.give(count)
 
     def _initial(self) -> None:
@@ -333,6 +372,8 @@ class SpecFunctionEmitter:
                 self._predicate(f"{name}.{number}", parameters, expr)
                 true = fn.call(f"{name}.{number}", "ptr %state, ptr %trap")
                 marks = fn.op("xor", marks, fn.mul(true, flipped))
+        if self._fair_steps:
+            fair_steps.try_all(fn, self._fair_steps, constrained=self.spec.constraint is not None)
         fn.give(marks)
 
     def _predicate(
@@ -368,7 +409,7 @@ class SpecFunctionEmitter:
         on_trap = fn.block()
         cx = self._context(fn, on_trap)
         cx.variables = state_places(self.layout, "%state", fn)
-        target = StateLayout.of(refinement.abstract.variables)
+        target = StateLayout.of_spec(refinement.abstract)
         fn.clear("%out", target.words)
         places = state_places(target, "%out", fn)
         for variable, expr in zip(refinement.abstract.variables, refinement.mapping, strict=True):

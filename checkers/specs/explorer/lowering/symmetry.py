@@ -11,6 +11,7 @@ the same form. Each stage is only for the ties that the one before has left:
 4. Tied nodes are tried in all orders.
 
 Keys are made of codes, so which renaming is the form depends on the layout of states.
+Signatures ignore hidden variables, and these come last, so the form's view does not depend on them.
 """
 
 from __future__ import annotations
@@ -94,13 +95,16 @@ class SymmetryEmitter:
     def _signature(self) -> None:
         parameters = "ptr noalias %state, i64 %sort, i64 %node"
         fn = self.module.function("signature", parameters, "i64", internal=False)
+        view = self.layout.view()
+        parts = self.layout.parts
+        hidden = [part.layout.kind for name, part in parts.items() if name not in view.parts]
         for number, sort in enumerate(self.sorts):
             if sort.size == 1:
                 continue
             own = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
             emitter = NodeKeyEmitter(own, sort, self.renaming)
-            own.give(emitter.key(self.layout))
-            if not emitter.exact:
+            own.give(emitter.key(view))
+            if not emitter.exact or any(mentions(kind, sort) for kind in hidden):
                 self.inexact.append(self.spans[number])
             fn.when(fn.compare("eq", "%sort", number), partial(_answer, fn, own.name))
         fn.give(0)
@@ -125,7 +129,7 @@ class SymmetryEmitter:
         for lo, hi in self.spans:
             fn.count(lo, hi, partial(colour, lo))
         one_round = self.module.function("refine", "ptr %state, ptr %colours, ptr %sums", "void")
-        ColourRefinementEmitter(one_round, self.starts, self.total).state(self.layout)
+        ColourRefinementEmitter(one_round, self.starts, self.total).state(self.layout.view())
         one_round.give()
         fn.call_void("refine", f"ptr %state, ptr {colours}, ptr {sums}")
         for lo, hi in self.inexact:

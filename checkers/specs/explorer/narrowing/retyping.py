@@ -52,6 +52,10 @@ def narrowed(spec: SpecIR, widths: Widths) -> NarrowSpec:
         mapping = (unit(one).converted(unit(one).expr(one), to.type) for one, to in pairs)
         return replace(item, mapping=tuple(mapping))
 
+    def fair(item: nodes.Fairness) -> nodes.Fairness:
+        step = item.step
+        return replace(item, step=step and unit(step, step.parameters).action(step))
+
     variables = tuple(
         replace(one, type=kinds[one.name], initial=unit(one).fitted(one.initial, kinds[one.name]))
         for one in spec.variables
@@ -64,6 +68,7 @@ def narrowed(spec: SpecIR, widths: Widths) -> NarrowSpec:
         constraint=unit(spec.constraint).optional(spec.constraint),
         properties=tuple(unit(one, one.parameters).claim(one) for one in spec.properties),
         refinements=tuple(map(mapped, spec.refinements)),
+        fairness=tuple(map(fair, spec.fairness)),
     )
     return NarrowSpec(ir, narrow.sites) if narrow.sites else NarrowSpec(spec)
 

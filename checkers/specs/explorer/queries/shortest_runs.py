@@ -108,7 +108,10 @@ class ShortestRunFinder:
         states, actions = self._runs[path.pop()]
         for wanted in reversed(path):
             steps = self._steps(states[-1])
-            name, after = next(one for one in steps if self._compiled.canonical(one[1]) == wanted)
+            fitting = (step for step in steps if self._compiled.canonical(step[1]) == wanted)
+            if (found := next(fitting, None)) is None:  # A trusted symmetry may not hold.
+                return False
+            name, after = found
             states, actions = self._runs[wanted] = (*states, after), (*actions, name)
         return True
 

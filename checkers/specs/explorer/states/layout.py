@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
-from .....language.ir.nodes import SourceSpan, Variable
+from .....language.ir.nodes import SourceSpan, SpecIR, Variable
 from .....language.ir.types import (
     BagType,
     BoolType,
@@ -353,11 +353,29 @@ class StateLayout:
 
     1. Small variables share words; a wide one has words of its own.
     2. A state of one word uses at most 63 bits, so that an all-ones word is never a state.
+    3. Hidden variables have the last `hidden_words`.
     """
 
     parts: dict[str, FieldPosition]
     words: int
     bits: int
+    hidden_words: int = 0
+
+    @classmethod
+    def of_spec(cls, spec: SpecIR) -> StateLayout:
+        """The layout of a spec's states; raises LayoutError."""
+        view = cls.of([variable for variable in spec.variables if variable.name not in spec.hidden])
+        if not spec.hidden:
+            return view
+        whole = view.extended([spec.variable(name) for name in spec.hidden])
+        parts = {variable.name: whole.parts[variable.name] for variable in spec.variables}
+        return cls(parts, whole.words, whole.bits, whole.words - view.words)
+
+    def view(self) -> StateLayout:
+        """The layout without the hidden variables."""
+        words = self.words - self.hidden_words
+        parts = {name: part for name, part in self.parts.items() if part.word < words}
+        return StateLayout(parts, words, self.bits)
 
     @classmethod
     def of(cls, variables: Sequence[Variable]) -> StateLayout:

@@ -46,13 +46,15 @@ class FinishedBfsLevels:
         self.runs = SortedKeyRuns(pool, self.sorter, folder)
         self._pool = pool
         self._words = pool.functions.words
+        self._hidden_words = pool.functions.hidden_words
         self._reserve = reservable(budget)
         self._ends: list[list[int]] = []  # of the levels in each arena, behind a 0
         self._trees = 1
         self.tree: StateCompressionTree | None = None
         self.flat = FlatStates(pool, flat) if flat else None
         if self._words > 1 and not flat:
-            self.tree = StateCompressionTree(pool, balanced(self._words), self._reserve)
+            shape = balanced(self._words, self._hidden_words)
+            self.tree = StateCompressionTree(pool, shape, self._reserve)
 
     def equip(self, worker: SearchWorker) -> None:
         """Give the next worker what it needs for the tree."""
@@ -238,7 +240,7 @@ class FinishedBfsLevels:
             return None
         count = min(total, SAMPLE, max(256, _SAMPLED // self._words))
         sample = self.states(sorted(random.Random(0).sample(range(total), count)))
-        shape = fitted(sample, self._words)
+        shape = fitted(sample, self._words, self._hidden_words)
         gain = nodes_for(self.tree.shape, sample, total) / max(1, nodes_for(shape, sample, total))
         return shape if gain > (1 if is_first else _GAIN) else None
 
@@ -334,7 +336,16 @@ class FinishedBfsLevels:
             self.tree.extend(record.data)
         else:
             self.close_up_to(record.level - 1)
-            self.runs.extend(self.sorter.restored(record.data, self.runs.home))
+            segment = self.sorter.restored(record.data, self.runs.home)
+            self.runs.extend(segment)
+            if self._hidden_words:
+                self._note_views(segment)
+
+    def _note_views(self, segment: SortedKeySegment) -> None:
+        """Encode restored states again, so that they stand for their views: NOTE(views)."""
+        assert self.tree is not None
+        for keys in self.opened([segment]):
+            self._recode(self.tree, keys)
 
     def close_up_to(self, level: int) -> None:
         """Close the levels of the runs up to one."""

@@ -66,7 +66,9 @@ class LocalStateStore:
     ) -> None:
         self._pool = pool = SearchThreadPool(functions, workers or most_workers(budget))
         self._table = VisitedTable(pool, max(reservable(budget) // tables.COST, tables.LEAST))
-        flat = min(flat_capacity(functions.words, budget), self._table.most) * self._begins_flat
+        flat = 0
+        if self._begins_flat and not functions.hidden_words:  # Only a tree has NOTE(views).
+            flat = min(flat_capacity(functions.words, budget), self._table.most)
         self._stored = FinishedBfsLevels(pool, budget, folder or spill_folder(), flat)
         self._equip(pool.workers[0])
         self._alone = Deadline(ALONE)

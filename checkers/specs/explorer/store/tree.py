@@ -34,6 +34,11 @@ class StateCompressionTree:
         self._margin = self._batch * self._leaves * pool.most
         self._capacity = FIRST + self._margin
         self._pairs = MemoryRegion(8 * max(reserve // _COST, self._capacity), large_pages=True)
+        self._hidden: MemoryRegion | None = None  # NOTE(views)
+        self._hidden_cost = 0  # bytes for each node
+        if pool.functions.hidden_words:
+            self._hidden = reserve_region(self._pairs.size // 2)
+            self._hidden_cost = 4
         self._nodes = AlignedBuffer(1)
         self._nodes.words[0] = 1  # the pair of zeros
         self._index: MemoryRegion | None = None
@@ -68,12 +73,13 @@ class StateCompressionTree:
         block.words[c.TREE_SHAPE] = self._layout.buffer_info()[0]
         block.words[c.TREE_PAIRS] = self._pairs.address
         block.words[c.TREE_NODES] = self._nodes.address
+        block.words[c.TREE_HIDDEN] = self._hidden.address if self._hidden else 0
         self._blocks.append((block, *buffers))
         return block.address
 
     def grown_bytes(self) -> int:
         """The memory that it may take until it has to grow once more."""
-        return _COST * (self._capacity * 5 // 4)
+        return (_COST + self._hidden_cost) * (self._capacity * 5 // 4)
 
     def grow(self, nodes: int = 0) -> None:
         """Make room for more nodes, at least so many in all. Raises MemoryError."""
@@ -144,7 +150,7 @@ class StateCompressionTree:
 
     def bytes(self) -> int:
         """The memory in use."""
-        return 8 * self.nodes + (5 * self._capacity if self._index else 0)
+        return (8 + self._hidden_cost) * self.nodes + (5 * self._capacity if self._index else 0)
 
 
 def _laid_out(shape: Shape) -> array[int]:

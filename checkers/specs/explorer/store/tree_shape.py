@@ -7,8 +7,9 @@ values is joined, again and again, with the one that adds the fewest combination
 from __future__ import annotations
 
 from array import array
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from ..jit.codegen import FAST
 from ..jit.kernel_code import kernels_of
@@ -30,18 +31,39 @@ class _CompressionTreeSample:
     children: tuple[_CompressionTreeSample, ...] = field(compare=False, default=())
 
 
-def balanced(words: int) -> Shape:
+def balanced(words: int, hidden_words: int = 0) -> Shape:
     """The shape for states of which nothing is known."""
-    return _numbered(_halved([_CompressionTreeSample(1, 1, leaf) for leaf in range(2 * words)]))
+    every = [_CompressionTreeSample(1, 1, leaf) for leaf in range(2 * words)]
+    return _shape(every, hidden_words, _halved)
 
 
-def fitted(sample: bytes, words: int) -> Shape:
+def fitted(sample: bytes, words: int, hidden_words: int = 0) -> Shape:
     """A shape for states like these."""
     join, halves = _ColumnPairNumbering(len(sample) // (8 * words)), array("I", sample)
     every = []
     for leaf in range(2 * words):
         values = halves[leaf :: 2 * words]
         every.append(_CompressionTreeSample(join(values, values)[0], 1, leaf, values))
+    return _shape(every, hidden_words, partial(_joined, join))
+
+
+def _shape(
+    leaves: Sequence[_CompressionTreeSample],
+    hidden_words: int,
+    subtree: Callable[[Sequence[_CompressionTreeSample]], _CompressionTreeSample],
+) -> Shape:
+    """The shape of one subtree, or of one for the view and one for the rest: NOTE(views)."""
+    if not hidden_words:
+        return _numbered(subtree(leaves))
+    view = subtree(leaves[: -2 * hidden_words])
+    hidden = subtree(leaves[-2 * hidden_words :])
+    return _numbered(_CompressionTreeSample(1, len(leaves), 0, children=(view, hidden)))
+
+
+def _joined(
+    join: _ColumnPairNumbering, every: Sequence[_CompressionTreeSample]
+) -> _CompressionTreeSample:
+    """A small tree over some leaves."""
     constant = [one for one in every if one.distinct <= 1]
     trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
     while len(trees) > 1:
@@ -58,7 +80,7 @@ def fitted(sample: bytes, words: int) -> Shape:
         # The upper half of a key has fewer values, so that sorted keys differ in the lower one.
         leaves = one.leaves + other.leaves
         trees.append(_CompressionTreeSample(best[0], leaves, one.first, best[1], (one, other)))
-    return _numbered(trees[0])
+    return trees[0]
 
 
 def nodes_for(shape: Shape, sample: bytes, states: int) -> float:

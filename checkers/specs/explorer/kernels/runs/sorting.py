@@ -89,11 +89,11 @@ def spread(keys, count, bounds, parts, places, target):  # type: ignore[no-untyp
 
 
 @njit
-def route(states, count, words, parts, places, target):  # type: ignore[no-untyped-def]
-    """`spread` for states, whose hash says their part."""
+def route(states, count, words, visible, parts, places, target):  # type: ignore[no-untyped-def]
+    """`spread` for states. The hash of their first `visible` words says their part."""
     for k in range(count):
         state = states + 8 * words * k
-        part = high_product(hash_words(state, words), parts)
+        part = high_product(hash_words(state, visible), parts)
         place = peek(places, part)
         poke(places, part, place + 1)
         if target != 0:
