@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, product
 from typing import assert_never
 
 from ..ir.analysis.guard_values import candidates_of
@@ -77,6 +77,7 @@ class IREvaluator:
         self._names = tuple(variable.name for variable in spec.variables)
         self._properties = {item.name: item for item in spec.properties}
         self._refinements = {item.name: item for item in spec.refinements}
+        self._fair_steps = {item.name: item.step for item in spec.fairness if item.step}
         self._expressions = ExpressionEvaluator(self.universe)
         self._value = self._expressions.value
         self.left_out: Counter[str] = Counter()
@@ -178,6 +179,35 @@ class IREvaluator:
         frame = EvaluationFrame(self._variables(state), None, {})
         mapping = self._refinements[refinement_name].mapping
         return tuple(self._value(expr, frame) for expr in mapping)
+
+    def has_formula(self, fairness_name: str) -> bool:
+        """See `FairnessSemantics`."""
+        return fairness_name in self._fair_steps
+
+    def fairness_enabled(self, fairness_name: str, state: State) -> list[tuple[Value, ...]]:
+        """See `FairnessSemantics`."""
+        return list(self._fair_targets(fairness_name, state))
+
+    def fairness_taken(
+        self, fairness_name: str, state: State, after: State
+    ) -> list[tuple[Value, ...]]:
+        """See `FairnessSemantics`."""
+        targets = self._fair_targets(fairness_name, state)
+        return [case for case in targets if after in targets[case]]
+
+    def _fair_targets(self, name: str, state: State) -> dict[tuple[Value, ...], list[State]]:
+        """The other states to which the step of a fairness leads, by its arguments."""
+        step = self._fair_steps[name]
+        names = [parameter.name for parameter in step.parameters]
+        found: dict[tuple[Value, ...], list[State]] = {}
+        for case in product(*(values_of(p.type, self.universe) for p in step.parameters)):
+            binding = dict(zip(names, case, strict=True))
+            for transition in self._bound(step, binding, self._variables(state)):
+                if isinstance(transition.target, Trap):
+                    raise Trapped(transition.target)
+                if transition.target != state:
+                    found.setdefault(case, []).append(transition.target)
+        return found
 
     def _variables(self, state: State) -> dict[str, Value]:
         return dict(zip(self._names, state, strict=True))

@@ -41,9 +41,9 @@ _TRUE = frozenset({True})
 
 
 class SpecUnit(NamedTuple):
-    """An action, the predicate of a property, or the constraint, which has no name."""
+    """An action, the predicate of a property, or, without a name, the constraint or all."""
 
-    kind: Literal["action", "property", "constraint"]
+    kind: Literal["action", "property", "constraint", "spec"]
     name: str = ""
 
 

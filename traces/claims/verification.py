@@ -13,7 +13,7 @@ from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.ir.walk import state_read
 from ...language.outline import judges_start, semantics_of
 from ...language.progress import cases
-from ...language.semantics import Semantics
+from ...language.semantics import FairnessSemantics, Semantics
 from ...language.values.core import State
 from ...language.values.labels import Trap, Trapped
 from ...language.values.universe import Universe
@@ -105,7 +105,7 @@ def trapping_property(
 
 
 def _conditions(semantics: Semantics, item: Property, state: State, universe: Universe) -> None:
-    """Evaluate `when`, `once` and the goal of a claim of progress. Raises `Trapped`."""
+    """Evaluate `when`, `once`, goal and fairness of a claim of progress. Raises `Trapped`."""
     for arguments, _, _ in cases(item, universe):
         if item.kind.of_runs:
             semantics.holds(item.name, state, arguments=arguments)
@@ -113,6 +113,9 @@ def _conditions(semantics: Semantics, item: Property, state: State, universe: Un
             semantics.demands(item.name, state, arguments=arguments)
     if item.once is not None:
         semantics.settled(item.name, state)
+    if item.fairness and isinstance(semantics, FairnessSemantics):
+        for name in filter(semantics.has_formula, item.fairness):
+            semantics.fairness_enabled(name, state)
 
 
 def variables_read(name: str, ir: SpecIR) -> frozenset[str]:

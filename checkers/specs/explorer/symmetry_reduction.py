@@ -60,7 +60,7 @@ MOST_RENAMINGS = 144
 Doubted = For | Fairness | SpecUnit
 """A watched loop or a compared unit that has told nodes apart, or a fairness that needs to."""
 
-TRUST = SpecUnit("trust")
+TRUST = SpecUnit("spec")
 """Stands for a trusted symmetry among the doubted."""
 
 

@@ -24,6 +24,8 @@ PRESERVED = (PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
 
 def why_not_reducible(spec: SpecIR, deadlock: bool) -> str:
     """Name the properties that the reduction does not preserve, and what to ask for instead."""
+    if spec.hidden:
+        return "it cannot be combined with a view"
     kinds = {PropertyKind.ALWAYS_POSSIBLE: "always possible"}
     lost = [
         f"{item.name} ({kinds.get(item.kind, 'of steps' if item.kind.of_steps else 'progress')})"
