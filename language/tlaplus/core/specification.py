@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,7 +17,8 @@ class ConfiguredModule:
     """A root module in which a configuration has replaced constants and definitions.
 
     `files` are all that were read, without our library. `definitions` are those in the module's
-    scope. The fields from `specification` on are the statements of the configuration.
+    scope, and `term_of` resolves the text of an expression there, or raises SpecErrors.
+    The fields from `specification` on are the statements of the configuration.
     """
 
     name: str
@@ -27,6 +28,7 @@ class ConfiguredModule:
     constants: Mapping[str, Definition]
     definitions: Mapping[str, Definition]
     assumptions: tuple[Term, ...]
+    term_of: Callable[[str], Term]
     specification: Definition | None = None
     init: Definition | None = None
     next: Definition | None = None

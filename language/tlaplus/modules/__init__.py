@@ -1,0 +1,1 @@
+"""Finds modules, resolves their names, and applies a configuration."""

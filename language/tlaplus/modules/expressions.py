@@ -1,0 +1,292 @@
+"""Resolves the names of an expression, which makes it a term."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import assert_never
+
+from ....support.suggestions import brief, suggestion
+from ...base.diagnostics import Code, SpecErrors
+from ...base.kinds import SourceSpan
+from ..core import terms
+from ..core.terms import Name, Term
+from ..core.values import FALSE, TRUE
+from ..syntax import tree
+from ..syntax.errors import MAX_NESTING, error, too_deep
+from .scope import (
+    LANGUAGE,
+    Defined,
+    Meaning,
+    NamedInstance,
+    Notation,
+    Primitive,
+    Unusable,
+    arguments_text,
+    arities_of,
+    is_from_library,
+    place_of,
+)
+from .selectors import selected
+
+_BOOLEANS = {"TRUE": TRUE, "FALSE": FALSE}
+
+
+def passed_on(name: Name, span: SourceSpan) -> Term:
+    """A parameter as the argument of another operator."""
+    if not name.arity:
+        return terms.Reference(name, (), span)
+    parameters = fresh_names((0,) * name.arity)
+    arguments = tuple(passed_on(parameter, span) for parameter in parameters)
+    return terms.Lambda(parameters, terms.Reference(name, arguments, span), span)
+
+
+def fresh_names(arities: Iterable[int]) -> tuple[Name, ...]:
+    """Parameters for an operator that has no names for them."""
+    return tuple(Name(f"arg{index}", arity) for index, arity in enumerate(arities, 1))
+
+
+class ExpressionResolver(ABC):
+    """Resolves expressions in a `scope`.
+
+    Each definition has its own copies of the parameters of the instances around it, in `copies`.
+    """
+
+    def __init__(self, notation: Notation, library: str) -> None:
+        self.scope = dict(LANGUAGE)
+        self.copies: dict[Name, Name] = {}
+        self.library = library
+        self.depth = 0
+        self._notation = notation
+        self._shadowed: list[tuple[str, Meaning | None]] = []
+
+    @abstractmethod
+    def let(self, node: tree.Let) -> Term:
+        """The term of a `LET`."""
+
+    @abstractmethod
+    def advice_for(self, name: str) -> str:
+        """The advice for a name that is not in scope."""
+
+    def mark(self) -> int:
+        """The state of the scope, for `restore`."""
+        return len(self._shadowed)
+
+    def restore(self, mark: int) -> None:
+        """Forget the names that were bound since a `mark`."""
+        while len(self._shadowed) > mark:
+            name, meaning = self._shadowed.pop()
+            if meaning is None:
+                del self.scope[name]
+            else:
+                self.scope[name] = meaning
+
+    def bind(self, head: tree.Declared, meaning: Meaning) -> None:
+        """Give a new name its meaning."""
+        earlier = self.scope.get(head.name)
+        # A spec may be older than an operator of the library that has the same name.
+        if earlier is not None and not (
+            self.library or head.name == "@" or is_from_library(earlier)
+        ):
+            message = f"`{head.name}` is already defined"
+            if place := place_of(earlier):
+                message += f", in line {place.line} of {Path(place.file).name}"
+            advice = "choose another name: in TLA+, no name may hide another"
+            raise error(Code.DECLARATION, message, head.span, advice)
+        self._shadowed.append((head.name, earlier))
+        self.scope[head.name] = meaning
+
+    def bind_all(self, heads: Sequence[tree.Declared]) -> tuple[Name, ...]:
+        """Bind parameters or bound variables."""
+        names = tuple([Name(head.name, head.arity) for head in heads])
+        for head, name in zip(heads, names, strict=True):
+            self.bind(head, name)
+        return names
+
+    def term(self, node: tree.Expression) -> Term:
+        """The term of an expression."""
+        if self.depth >= MAX_NESTING:
+            raise too_deep(node.span)
+        self.depth += 1
+        try:
+            return self._term(node)
+        finally:
+            self.depth -= 1
+
+    def _terms(self, nodes: Iterable[tree.Expression]) -> tuple[Term, ...]:
+        return tuple([self.term(node) for node in nodes])
+
+    def _term(self, node: tree.Expression) -> Term:
+        match node:
+            case tree.Use():
+                meaning = self.meaning_of(node)
+                return self.applied(meaning, self._arguments(meaning, node), {}, node.span)
+            case tree.Construct():
+                builtin = terms.Builtin(node.name, self._terms(node.arguments), node.span)
+                if node.is_chain:
+                    self._notation.chains.add(builtin)
+                return builtin
+            case tree.Atom():
+                return terms.Literal(node.value, node.span)
+            case tree.Binding():
+                return self._binding(node)
+            case tree.Except():
+                return self._except(node)
+            case tree.Record():
+                fields = [(name, self.term(value)) for name, value in node.fields]
+                return terms.Record(tuple(fields), node.is_set, node.span)
+            case tree.Case():
+                arms = [(self.term(guard), self.term(result)) for guard, result in node.arms]
+                other = None if node.other is None else self.term(node.other)
+                return terms.Case(tuple(arms), other, node.span)
+            case tree.Let():
+                return self.let(node)
+            case tree.Selection():
+                return self._selection(node)
+            case tree.Label():
+                return self._label(node)
+            case tree.Lambda():
+                advice = "pass it for a parameter that is declared like `Op(_)`"
+                raise error(Code.CALL, "a LAMBDA is not a value", node.span, advice)
+            case _:
+                assert_never(node)
+
+    def meaning_of(self, use: tree.Use) -> Meaning:
+        """The meaning of a name, which must have one."""
+        meaning = self.scope.get(use.name)
+        if meaning is None:
+            message = f"`{brief(use.name)}` is not defined"
+            raise error(Code.NAME, message, use.span, self.advice_for(use.name))
+        return meaning
+
+    def _arguments(self, meaning: Meaning, use: tree.Use) -> tuple[Term, ...]:
+        arities = arities_of(meaning)
+        count = len(use.arguments)
+        if len(arities) != count:
+            message = (
+                f"`{use.name}` takes {arguments_text(len(arities))}, but gets {count or 'none'}"
+            )
+            advice = "" if arities else f"a function is applied with brackets: `{use.name}[x]`"
+            raise error(Code.CALL, message, use.span, advice)
+        if not count:
+            return ()
+        pairs = zip(use.arguments, arities, strict=True)
+        return tuple(
+            [self.operator(node, arity) if arity else self.term(node) for node, arity in pairs]
+        )
+
+    def operator(self, node: tree.Expression, arity: int) -> terms.Lambda:
+        """The term of an argument that must be an operator."""
+        if isinstance(node, tree.Lambda) and len(node.parameters) == arity:
+            mark = self.mark()
+            result = terms.Lambda(self.bind_all(node.parameters), self.term(node.body), node.span)
+            self.restore(mark)
+            return result
+        if isinstance(node, tree.Use | tree.Selection):
+            meaning, given, rest = self._member(
+                (node,) if isinstance(node, tree.Use) else node.parts
+            )
+            if len(rest) == 1 and not rest[0].arguments and arities_of(meaning) == (0,) * arity:
+                parameters = fresh_names((0,) * arity)
+                arguments = tuple(passed_on(name, node.span) for name in parameters)
+                body = self.applied(meaning, arguments, given, node.span)
+                return terms.Lambda(parameters, body, node.span)
+        message = f"this must be an operator that takes {arguments_text(arity)}"
+        raise error(Code.CALL, message, node.span, "give the name of one, or a LAMBDA")
+
+    def applied(
+        self,
+        meaning: Meaning,
+        arguments: tuple[Term, ...],
+        given: Mapping[Name, Term],
+        span: SourceSpan,
+    ) -> Term:
+        """The term of a use. `given` has the arguments of the instances before its `!`."""
+        match meaning:
+            case Name():
+                return terms.Reference(self.copies.get(meaning, meaning), arguments, span)
+            case Primitive():
+                if meaning.wrapper is not None and not self.library:
+                    return terms.Call(meaning.wrapper.definition, arguments, span)
+                if meaning.name in _BOOLEANS:
+                    return terms.Literal(_BOOLEANS[meaning.name], span)
+                return terms.Builtin(meaning.name, arguments, span)
+            case terms.Variable():
+                return terms.Variable(meaning.name, meaning.index, span)
+            case Defined():
+                hidden = [
+                    given.get(name) or passed_on(self.copies[name], span) for name in meaning.hidden
+                ]
+                return terms.Call(meaning.definition, (*hidden, *arguments), span)
+            case NamedInstance():
+                message = f"this is an instance of {meaning.module}, which has no value"
+                raise error(Code.NAME, message, span, "name one of its definitions after a `!`")
+            case Unusable():
+                raise SpecErrors(list(meaning.diagnostics))
+            case _:
+                assert_never(meaning)
+
+    def _member(
+        self, parts: Sequence[tree.Use]
+    ) -> tuple[Meaning, dict[Name, Term], Sequence[tree.Use]]:
+        """Follow instances to a member. Also gives their arguments, and the parts from it on."""
+        meaning = self.meaning_of(parts[0])
+        given: dict[Name, Term] = {}
+        while isinstance(meaning, NamedInstance) and len(parts) > 1:
+            given.update(zip(meaning.parameters, self._arguments(meaning, parts[0]), strict=True))
+            parts = parts[1:]
+            name = parts[0].name
+            if name not in meaning.members:
+                message = f"the module {meaning.module} exports no definition `{name}`"
+                raise error(Code.NAME, message, parts[0].span, suggestion(name, meaning.members))
+            meaning = meaning.members[name]
+        return meaning, given, parts
+
+    def _selection(self, node: tree.Selection) -> Term:
+        meaning, given, (use, *selectors) = self._member(node.parts)
+        whole = self.applied(meaning, self._arguments(meaning, use), given, node.span)
+        if not selectors:
+            return whole
+        if not isinstance(whole, terms.Call):
+            raise error(Code.NAME, f"`{use.name}` is no instance and no definition", use.span)
+        part = selected(whole.definition, selectors, self._notation)
+        arguments = self._terms(node for selector in selectors for node in selector.arguments)
+        call = terms.Call(part, whole.arguments + arguments, node.span)
+        return terms.Let((part,), call, node.span) if part.is_local else call
+
+    def _label(self, node: tree.Label) -> Term:
+        names = []
+        for argument in self._terms(node.head.arguments):
+            if not isinstance(argument, terms.Reference):
+                raise error(Code.NAME, "a label takes only bound variables", argument.span)
+            names.append(argument.name)
+        body = self.term(node.body)
+        self._notation.labels[body, node.head.name] = tuple(names)
+        return body
+
+    def _binding(self, node: tree.Binding) -> Term:
+        domains = [
+            None if bound.domain is None else self.term(bound.domain) for bound in node.bounds
+        ]
+        mark = self.mark()
+        bounds = []
+        for bound, domain in zip(node.bounds, domains, strict=True):
+            names = self.bind_all(bound.names)
+            if bound.is_tuple:
+                bounds.append(terms.Bound(names, domain, is_tuple=True))
+            else:
+                bounds += [terms.Bound((name,), domain) for name in names]
+        body = self.term(node.body)
+        self.restore(mark)
+        return terms.Binding(node.binder, tuple(bounds), body, node.span)
+
+    def _except(self, node: tree.Except) -> Term:
+        function = self.term(node.function)
+        path = self._terms(node.path)
+        mark = self.mark()
+        old = Name("@")
+        self.bind(tree.Declared("@", node.span), old)
+        value = self.term(node.value)
+        self.restore(mark)
+        return terms.Except(function, path, old, value, node.span)

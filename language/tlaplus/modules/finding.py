@@ -1,0 +1,138 @@
+"""Finds the file of a module, and parses it once."""
+
+from __future__ import annotations
+
+import codecs
+import os
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from ....support.suggestions import brief, suggestion
+from ...base.diagnostics import Code
+from ..syntax import tree
+from ..syntax.errors import error
+from ..syntax.parsing import HEADER, parse_module
+from ..syntax.tokens import Token
+from . import standard
+
+PATH_VARIABLE = "QUORATE_TLA_PATH"
+LIBRARY = Path(__file__).parent.parent / "library"
+MAX_MEGABYTES = 8
+
+
+@dataclass(eq=False)
+class ModuleSource:
+    """A parsed module, with the text of its whole file."""
+
+    module: tree.Module
+    tokens: list[Token]
+    text: str
+    path: Path
+    is_library: bool = False
+
+    @property
+    def name(self) -> str:
+        """The name in the module's first line."""
+        return self.module.head.name
+
+
+def text_of(path: Path) -> str:
+    """The text of a module or a configuration. Bytes that are not UTF-8 are replaced."""
+    try:
+        with path.open("rb") as file:
+            data = file.read((MAX_MEGABYTES << 20) + 1)
+    except OSError as failure:
+        raise error(Code.SOURCE, f"cannot read {path}: {failure.strerror}", None) from None
+    if len(data) > MAX_MEGABYTES << 20:
+        raise error(Code.SIZE, f"{path} is larger than {MAX_MEGABYTES} MB", None)
+    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    text = data.decode("utf-16" if is_wide else "utf-8-sig", errors="replace")
+    return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def definitions_of(module: tree.Module) -> dict[str, tree.Declared]:
+    """The names that a module itself defines or declares, without local ones."""
+    heads: list[tree.Declared] = []
+    for unit in module.units:
+        if isinstance(unit, tree.Declaration):
+            heads += unit.names
+        elif isinstance(unit, tree.Definition | tree.Instance) and unit.head is not None:
+            heads.append(unit.head)
+    return {head.name: head for head in heads}
+
+
+def _loaded(path: Path, start: int = 0, is_library: bool = False) -> ModuleSource:
+    text = text_of(path)
+    parsed = parse_module(text, str(path), start)
+    return ModuleSource(parsed.module, parsed.tokens, text, path, is_library)
+
+
+class ModuleFinder:
+    """Looks beside the root module, on the search path, in the root's file and in our library."""
+
+    def __init__(self, root: Path, search_path: Iterable[str | Path] = ()) -> None:
+        listed = filter(None, os.environ.get(PATH_VARIABLE, "").split(os.pathsep))
+        self._folders = [root.parent, *map(Path, search_path), *map(Path, listed)]
+        self.root = _loaded(root)
+        self.sources = {self.root.name: self.root}
+
+    def find(self, head: tree.Declared, user: ModuleSource) -> ModuleSource:
+        """The module that `user` names. Our library uses only its own modules."""
+        is_ours = user.is_library or head.name in standard.NUMBERS
+        if is_ours and (source := self.in_library(head.name)):
+            return source
+        if head.name not in self.sources:
+            self.sources[head.name] = self._searched(head)
+        return self.sources[head.name]
+
+    def _searched(self, head: tree.Declared) -> ModuleSource:
+        for folder in self._folders:
+            path = folder / f"{head.name}.tla"
+            if os.path.isfile(path):
+                source = _loaded(path)
+                if source.name != head.name:
+                    message = f"the module in {path.name} is called {source.name}"
+                    advice = "a module and its file must have the same name"
+                    raise error(Code.DECLARATION, message, source.module.head.span, advice)
+                return source
+        for header in HEADER.finditer(self.root.text):
+            if header[1] == head.name:
+                return _loaded(self.root.path, header.start())
+        if ours := self.in_library(head.name):
+            return ours
+        known = [path.stem for folder in (*self._folders, LIBRARY) for path in folder.glob("*.tla")]
+        name = brief(head.name)
+        advice = f"put {name}.tla beside {self.root.path.name}, or its folder in {PATH_VARIABLE}"
+        if close := suggestion(name, known, cutoff=0.8):
+            advice = f"{close} If not, {advice}"
+        raise error(Code.IMPORT, f"cannot find the module {name}", head.span, advice)
+
+    @staticmethod
+    @cache
+    def in_library(name: str) -> ModuleSource | None:
+        """Our module of a name."""
+        path = LIBRARY / f"{name}.tla"
+        return _loaded(path, is_library=True) if os.path.isfile(path) else None
+
+    def library_module_with(self, name: str) -> str | None:
+        """The module of our library that defines a name. Standard modules come first."""
+        for module in (*standard.MODULES, *sorted(path.stem for path in LIBRARY.glob("*.tla"))):
+            source = self.in_library(module)
+            if source is not None and name in definitions_of(source.module):
+                return module
+        return None
+
+    def has_parameters(self, source: ModuleSource) -> bool:
+        """True if a module, or one that it extends, declares constants or variables."""
+        reached = [source]
+        for current in reached:
+            for unit in current.module.units:
+                if isinstance(unit, tree.Declaration) and (
+                    unit.is_variable or not current.is_library
+                ):
+                    return True
+            bases = [self.find(head, current) for head in current.module.extends]
+            reached += [base for base in bases if base not in reached]
+        return False

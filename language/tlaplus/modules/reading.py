@@ -1,0 +1,143 @@
+"""Reads a module with its configuration."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from functools import partial
+from pathlib import Path
+
+from ....support.suggestions import suggestion
+from ...base.diagnostics import Code, SpecErrors
+from ..core.order import ValueOrder
+from ..core.specification import ConfiguredModule
+from ..core.terms import Definition, Term
+from ..syntax.configuration import Assignment, Configuration, parse_assignment, parse_configuration
+from ..syntax.errors import deep_stack, error
+from ..syntax.parsing import parse_expression
+from .configuring import apply_assignments, meaning_in, named_definition
+from .finding import ModuleFinder, text_of
+from .interning import interned_names
+from .recursion import mark_recursive
+from .resolving import Resolution
+from .scope import Defined
+
+
+def read_module(
+    path: str | Path,
+    cfg: str | Path | None = None,
+    overrides: Mapping[str, str] | None = None,
+    search_path: Iterable[str | Path] = (),
+) -> ConfiguredModule:
+    """Read a module and those that it uses, and apply a configuration. Raises SpecErrors.
+
+    The default `cfg` is beside the module, with its name. Each of the `overrides` is a value as a
+    configuration writes it, or `<- Definition`.
+    """
+    finder = ModuleFinder(Path(path), search_path)
+    cfg_path = Path(path).with_suffix(".cfg") if cfg is None else Path(cfg)
+    with deep_stack():
+        if not os.path.exists(cfg_path):
+            Resolution(finder)  # The mistakes of the module come first.
+            raise _no_configuration(cfg_path)
+        configuration = parse_configuration(text_of(cfg_path), str(cfg_path))
+        settings = [_setting(name, text) for name, text in (overrides or {}).items()]
+        assignments = _overridden(configuration.assignments, settings)
+        configuration.assignments = assignments
+        targets = dict.fromkeys(entry.name.rpartition("!")[2] for entry in assignments)
+        resolution = Resolution(finder, targets)
+        for setting in settings:
+            _require_known(resolution, setting)
+        apply_assignments(resolution, assignments)
+        mark_recursive(resolution.cycle_candidates)
+        return _configured(resolution, configuration, cfg_path)
+
+
+def _no_configuration(path: Path) -> SpecErrors:
+    advice = "write it, with lines such as `SPECIFICATION Spec`, `CONSTANT N = 3`, `INVARIANT Safe`"
+    if others := sorted(path.parent.glob("*.cfg")):
+        choices = [
+            f"{other.stem}.tla" if other.with_suffix(".tla").exists() else f"--cfg {other.name}"
+            for other in others[:6]
+        ]
+        advice += f"; or check a model of that folder: {', '.join(choices)}"
+    return error(Code.SOURCE, f"there is no configuration {path}", None, advice)
+
+
+def _setting(name: str, text: str) -> Assignment:
+    entry = f"{name} {text}" if text.lstrip().startswith("<-") else f"{name} = {text}"
+    return parse_assignment(entry, f"<value of {name}>")
+
+
+def _overridden(written: list[Assignment], settings: list[Assignment]) -> list[Assignment]:
+    """The entries with each setting in the place of the one that it overrides."""
+    by_name = {setting.name: setting for setting in settings}
+    kept = [entry if entry.module else by_name.get(entry.name, entry) for entry in written]
+    return kept + [setting for setting in settings if setting not in kept]
+
+
+def _require_known(resolution: Resolution, setting: Assignment) -> None:
+    if setting.module is None and meaning_in(resolution.root.scope, setting.name) is None:
+        constants = resolution.constants
+        message = f"{resolution.root.source.name} has no constant `{setting.name}`"
+        listed = f"its constants are {', '.join(constants)}" if constants else ""
+        raise error(Code.NAME, message, None, suggestion(setting.name, constants) or listed)
+
+
+def _configured(
+    resolution: Resolution, configuration: Configuration, cfg: Path
+) -> ConfiguredModule:
+    def several(keyword: str) -> tuple[Definition, ...]:
+        definitions = []
+        for head in configuration.names.get(keyword, ()):
+            definition = named_definition(resolution, head)
+            if definition.parameters:
+                message = f"`{head.name}` takes arguments, so {keyword} cannot name it"
+                raise error(Code.CALL, message, head.span, "define a formula that supplies them")
+            definitions.append(definition)
+        return tuple(dict.fromkeys(definitions))
+
+    def single(keyword: str) -> Definition | None:
+        return next(iter(several(keyword)), None)
+
+    root = resolution.root
+    paths = [source.path for source in resolution.finder.sources.values() if not source.is_library]
+    return ConfiguredModule(
+        name=root.source.name,
+        files=tuple(dict.fromkeys([*paths, cfg])),
+        order=ValueOrder(interned_names(resolution, configuration.assignments)),
+        variables=tuple(resolution.variables),
+        constants=resolution.constants,
+        definitions={
+            name: meaning.definition
+            for name, meaning in root.scope.items()
+            if isinstance(meaning, Defined)
+        },
+        assumptions=tuple(root.assumptions),
+        term_of=partial(_term_of, resolution),
+        specification=single("SPECIFICATION"),
+        init=single("INIT"),
+        next=single("NEXT"),
+        invariants=several("INVARIANT"),
+        properties=several("PROPERTY"),
+        constraints=several("CONSTRAINT"),
+        action_constraints=several("ACTION_CONSTRAINT"),
+        symmetry=single("SYMMETRY"),
+        view=single("VIEW"),
+        alias=single("ALIAS"),
+        postconditions=several("POSTCONDITION"),
+        check_deadlock=configuration.check_deadlock is not False,
+    )
+
+
+def _term_of(resolution: Resolution, text: str) -> Term:
+    root = resolution.root
+    mark = root.mark()
+    resolution.cycle_candidates.clear()
+    try:
+        with deep_stack():
+            term = root.term(parse_expression(text))
+    finally:
+        root.restore(mark)
+    mark_recursive(resolution.cycle_candidates)
+    return term

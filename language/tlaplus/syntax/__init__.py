@@ -1,0 +1,1 @@
+"""Parses the text of modules and of configurations."""
