@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 PathLike = str | os.PathLike[str]
 SpecLike = type[Spec] | PathLike
-"""A spec's class, its file, or any other MODEL of the command line."""
+"""A spec's class, its file, a TLA+ module, or any other MODEL of the command line."""
 AdapterLike = Adapter | NodeSystem | Callable[[], object] | str
 """An adapter, a `Program`, a class or function that makes one, a class of nodes, or a name."""
 Parameters = Mapping[str, int | str | Enum] | Sequence[str]
@@ -33,8 +33,12 @@ MOST_WORKERS = 64
 LARGEST_SEED = (1 << 31) - 1
 
 
-def model_name(spec: SpecLike) -> str:
+def model_name(spec: SpecLike, cfg: PathLike | None = None) -> str:
     """The name by which `find` has a spec during this call. Raises UsageError."""
+    if cfg is not None:
+        from .catalog.registry import find
+
+        return find(model_name(spec)).name_with(path_of("cfg", cfg))
     if isinstance(spec, str | os.PathLike):
         return os.fspath(spec)
     if isinstance(spec, Spec):
@@ -46,11 +50,31 @@ def model_name(spec: SpecLike) -> str:
     return hold(spec)
 
 
-def model_of(spec: SpecLike) -> Model:
+def model_names(specs: object, cfg: PathLike | None) -> list[str]:
+    """The names of no spec, one or several. Raises UsageError."""
+    given = one_or_many(specs)
+    if cfg is not None and len(given) != 1:
+        raise UsageError("--cfg belongs to a TLA+ module: name exactly one with it")
+    return [model_name(spec, cfg) for spec in given]
+
+
+def optional_model_name(spec: SpecLike | None, cfg: PathLike | None) -> str | None:
+    """The name of a spec, if one is given. Raises UsageError."""
+    return next(iter(model_names([] if spec is None else [spec], cfg)), None)
+
+
+def model_of(spec: SpecLike, cfg: PathLike | None = None) -> Model:
     """The model of a class, a path or a name. Raises UsageError, SpecErrors."""
     from .catalog.registry import find  # `histories` mostly does without specs
 
-    return find(model_name(spec))
+    return find(model_name(spec, cfg))
+
+
+def class_model_of(spec: SpecLike, command: str) -> Model:
+    """The model for a command that needs a spec in Python. Raises UsageError, SpecErrors."""
+    model = model_of(spec)
+    model.require_class(f"`quorate {command}`")
+    return model
 
 
 def code_name(code: object) -> str:

@@ -287,10 +287,10 @@ def _found(config: pytest.Config, name: T) -> T | str:
     """Resolve `path/to/file.py:Name` against pytest's root folder; leave all else unchanged."""
     if not isinstance(name, str) or name.startswith("exec:"):
         return name
-    if name.endswith(".toml"):
+    if name.endswith((".toml", ".tla")):
         return str(from_root(config, name))
     place, _, member = name.rpartition(":")
-    return f"{from_root(config, place)}:{member}" if place.endswith(".py") else name
+    return f"{from_root(config, place)}:{member}" if place.endswith((".py", ".tla")) else name
 
 
 def from_root(config: pytest.Config, place: str | Path) -> Path:

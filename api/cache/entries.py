@@ -27,6 +27,7 @@ def engine_version() -> str:
     Call this before the work starts, since the files may change meanwhile.
     """
     files = [file for package in TOOL_PACKAGES for file in sorted((ROOT / package).rglob("*.py"))]
+    files += sorted((ROOT / "language").rglob("*.tla"))
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
     for package in ("llvmlite", "numba"):
         digest.update(importlib.metadata.version(package).encode())
@@ -37,12 +38,8 @@ def engine_version() -> str:
 
 def source_digest(model: Model) -> str | None:
     """Digest a model's current sources; None if that is not possible."""
-    return identity(_parts_of(model))
-
-
-def _parts_of(model: Model) -> tuple[object, ...]:
-    """The classes of a model's spec and flaws, and its external properties."""
-    return (*model.flawed.__mro__, *sorted(model.outside.items()))
+    parts = model.ingredients
+    return None if parts is None else identity(parts)
 
 
 def code_key(model: Model, implementation: str, *asked: object) -> str | None:
@@ -51,10 +48,10 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     It covers the spec, the adapter with its imports, and the plain values in `asked`. Compute it
     before and after the work, and store the verdict only if both agree.
     """
-    if model.is_program(implementation):
+    if model.is_program(implementation) or (parts := model.ingredients) is None:
         return None
     module = model.adapter_module(implementation)
-    source = identity((module, *_parts_of(model)), installed=True)
+    source = identity((module, *parts), installed=True)
     return (
         None if source is None else entry_key("code", source, implementation, model.adapters, asked)
     )

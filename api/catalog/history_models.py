@@ -27,6 +27,7 @@ def spec_model(
         if any(sign in name for sign in ".:/"):
             raise
         raise unknown("model", name, MODELS, "or a spec: path/to/file.py:Class") from None
+    named.require_class("`quorate histories`")
     model, settings = select_layer(named, instance, set_, flaws)
     given = typed_parameters(model, settings.parameters)
     required = [key for key, parameter in model.parameters.items() if parameter.default is None]

@@ -629,7 +629,7 @@ def _require_language(manifest: Manifest, table: toml.TomlTable) -> None:
     for part in (table.whole, table["model"], *table.entry("instances", []).rows()):
         for key, entry in part.table().items():
             is_family = part is table.whole and key == "properties" and manifest.module
-            if key in foreign or is_family:
+            if (key in foreign or is_family) and entry.value not in ([], {}):
                 raise entry.error(f"this is only for {other}")
     for row in table.entry("instances", []).rows():
         if manifest.module is None and "parameters" not in row.value:

@@ -79,6 +79,21 @@ class Model(abc.ABC):
 
     @property
     @abc.abstractmethod
+    def origin(self) -> str:
+        """The place of the spec, for a description."""
+
+    @property
+    @abc.abstractmethod
+    def fairness(self) -> Mapping[str, str]:
+        """Each fairness in words."""
+
+    @property
+    @abc.abstractmethod
+    def ingredients(self) -> tuple[object, ...] | None:
+        """All that the meaning of the spec depends on, for a digest; None if that is not known."""
+
+    @property
+    @abc.abstractmethod
     def parameters(self) -> dict[str, Parameter]:
         """The parameters, flaws left out."""
 
@@ -195,6 +210,10 @@ class Model(abc.ABC):
         del name, set_
         return self
 
+    def name_with(self, cfg: Path) -> str:
+        """The name of the model with another configuration. Raises UsageError."""
+        raise UsageError(f"--cfg {cfg} is for a TLA+ module, which {self.name} is not")
+
     def without_view(self) -> Model:
         """The model that tells states apart by all their variables. Raises UsageError."""
         raise UsageError(f"--no-view is for a TLA+ module, which {self.name} is not")
@@ -233,6 +252,11 @@ class Model(abc.ABC):
     def instances(self) -> tuple[InstanceEntry, ...]:
         """The instances of the manifest; none without one."""
         return self.manifest.instances if self.manifest else ()
+
+    @property
+    def all_instances(self) -> tuple[InstanceEntry, ...]:
+        """The instances that `--instance` can name."""
+        return self.nearest.instances if self.nearest else ()
 
     def instance(self, name: str) -> InstanceEntry:
         """The instance of that name; UsageError where there is none."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
@@ -13,6 +14,7 @@ from ...checkers.result import PYTHON, SWARM
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import SourceSpan
 from ...language.declare.flaws import manifest_beside
+from ...language.progress import fairness_text
 from ...language.tlaplus.constants import is_node_set, parsed_setting
 from ...language.tlaplus.core.specification import Specification
 from ...language.tlaplus.instance import ModuleInstance, ModuleSource
@@ -39,6 +41,7 @@ class ModuleModel(Model):
     source: ModuleSource
     is_pinned: bool = False
     given: Mapping[str, Setting] = field(default_factory=dict)
+    found_at: int = field(default_factory=time.time_ns, compare=False)
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Leave out what was read: the process that gets the model reads its own files."""
@@ -60,6 +63,27 @@ class ModuleModel(Model):
     def spec_name(self) -> str:
         """See `Model`."""
         return self.source.path.stem
+
+    @property
+    def origin(self) -> str:
+        """See `Model`."""
+        return f"{self.source.path} with {self._cfg}"
+
+    @property
+    def fairness(self) -> Mapping[str, str]:
+        """See `Model`."""
+        return {formula.name: fairness_text(formula) for formula in self._instance.ir.fairness}
+
+    @property
+    def ingredients(self) -> tuple[object, ...] | None:
+        """The files that were read, unless one may have changed since, and the manifest's part."""
+        files = self.files
+        try:
+            texts = [(str(file), file.read_bytes()) for file in files]
+            has_changed = any(file.stat().st_ctime_ns > self.found_at for file in files)
+        except OSError:
+            return None
+        return None if has_changed else (*texts, repr(self.source))
 
     @cached_property
     def parameters(self) -> dict[str, Parameter]:
@@ -151,6 +175,16 @@ class ModuleModel(Model):
         """See `Model`."""
         return () if self.source.uses_view else ("--no-view",)
 
+    def name_with(self, cfg: Path) -> str:
+        """See `Model`. A file that is not in the current folder may be beside the module."""
+        path = self.source.path
+        files = [
+            place for name in (cfg, Path(f"{cfg}.cfg")) for place in (name, path.parent / name)
+        ]
+        file = next(filter(os.path.isfile, files), cfg)
+        _require_file(file)
+        return _name(path, file)
+
     def without_view(self) -> ModuleModel:
         """See `Model`."""
         return replace(self, source=replace(self.source, uses_view=False))
@@ -167,6 +201,11 @@ class ModuleModel(Model):
     def instances(self) -> tuple[InstanceEntry, ...]:
         """The instances that have this configuration."""
         return self.nearest.instances if self.nearest else ()
+
+    @property
+    def all_instances(self) -> tuple[InstanceEntry, ...]:
+        """See `Model`."""
+        return self.manifest.instances if self.manifest and not self.is_pinned else self.instances
 
     def instance(self, name: str) -> InstanceEntry:
         """See `Model`."""
@@ -187,7 +226,8 @@ class ModuleModel(Model):
             self if self._has_configuration_of(entry) else self._with(self._configuration_of(entry))
         )
         source = replace(model.source, uses_view=entry.view)
-        return replace(model, source=source, given={**entry.parameters, **given})
+        chosen = replace(model, source=source, given={**entry.parameters, **given})
+        return self if chosen == self else chosen
 
     @property
     def _cfg(self) -> Path:
@@ -201,7 +241,7 @@ class ModuleModel(Model):
 
     def _with(self, cfg: Path) -> ModuleModel:
         path = self.source.path
-        name = f"{path}:{os.path.relpath(cfg, path.parent)}"
+        name = _name(path, cfg)
         if not _is_same(cfg, path.with_suffix(".cfg")):
             return replace(self, name=name, source=replace(self.source, cfg=cfg))
         entries = self.manifest.instances[:1] if self.manifest else ()
@@ -246,6 +286,11 @@ def _configuration(module: Path, manifest: Manifest | None, entry: InstanceEntry
     if manifest is None or not entry.cfg:
         return module.with_suffix(".cfg")
     return manifest.path.parent / entry.cfg
+
+
+def _name(module: Path, cfg: Path) -> str:
+    place = os.path.relpath(cfg, module.parent)
+    return f"{module}:./{place}" if place.isidentifier() else f"{module}:{place}"
 
 
 def _is_same(file: Path, other: Path) -> bool:

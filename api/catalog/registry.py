@@ -26,7 +26,7 @@ from ...language.cpython_fallback import under_cpython
 from ...language.declare.declarations import ParameterDeclaration
 from ...language.declare.flaws import manifest_beside
 from ...language.declare.members import node_class_of
-from ...language.declare.temporal import refined_claims
+from ...language.declare.temporal import fairness_of, refined_claims
 from ...language.implicit_parameters import with_parameters
 from ...language.instance import Instance, instantiate, require_annotations
 from ...language.schema.shape import flaws_of, parameter_attributes
@@ -75,6 +75,25 @@ class ClassModel(Model):
     def spec_name(self) -> str:
         """See `Model`."""
         return self.spec.__name__
+
+    @property
+    def origin(self) -> str:
+        """See `Model`."""
+        return f"{self.spec.__module__}:{self.spec_name}"
+
+    @property
+    def fairness(self) -> Mapping[str, str]:
+        """See `Model`."""
+        from ...language.compiler.declarations.fairness import as_written
+        from ...language.progress import fairness_text
+
+        found = fairness_of(self.spec).items()
+        return {name: fairness_text(as_written(name, fairness)) for name, (fairness, _) in found}
+
+    @property
+    def ingredients(self) -> tuple[object, ...]:
+        """The classes of the spec and its flaws, and its external properties."""
+        return (*self.flawed.__mro__, *sorted(self.outside.items()))
 
     @property
     def files(self) -> tuple[Path, ...]:

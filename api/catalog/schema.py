@@ -113,7 +113,10 @@ def schema() -> Schema:
     keys |= {name: _RATES[name] for name in manifest.RATE_TABLES}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate manifest"}
     about = "The instances of a model, their expected results, and its implementations."
-    return head | _told(about, _closed(keys, ["model"]))
+    spec = _told("A TLA+ module.", {"pattern": r"\.[tT][lL][aA]$"})
+    of_module = {"properties": {"model": {"properties": {"spec": spec}, "required": ["spec"]}}}
+    of_class = {"properties": {"instances": {"items": {"required": ["parameters"]}}}}
+    return head | _told(about, _closed(keys, ["model"])) | {"anyOf": [of_class, of_module]}
 
 
 def schema_text() -> str:

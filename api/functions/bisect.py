@@ -83,6 +83,7 @@ def bisect(
     good: str | None = None,
     bad: str | None = None,
     model: SpecLike | None = None,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[BisectReport]:
     """Find the versions of a package that introduced and fixed a bug, as `quorate bisect` does.
@@ -90,7 +91,7 @@ def bisect(
     The result is true if some version reproduces the trace. With both `good` and `bad`, only the
     versions between them are searched. The spec needs a manifest that names the package.
     """
-    loaded = _loaded(trace, model)
+    loaded = _loaded(trace, model, cfg)
     _require_importable(loaded.model)
     implementation = _implementation(loaded, package)
     known = versions(package)
@@ -133,8 +134,10 @@ def bisection_result(report: BisectReport) -> Result[BisectReport]:
     return BisectedVersions.of(verdict)
 
 
-def _loaded(trace: Counterexample | PathLike, model: SpecLike | None) -> LoadedTrace:
-    name = None if model is None else arguments.model_name(model)
+def _loaded(
+    trace: Counterexample | PathLike, model: SpecLike | None, cfg: PathLike | None
+) -> LoadedTrace:
+    name = arguments.optional_model_name(model, cfg)
     if isinstance(trace, Result):
         raise UsageError("bisect takes one trace: give one of the result's `counterexamples`")
     if not isinstance(trace, Counterexample):
@@ -144,7 +147,7 @@ def _loaded(trace: Counterexample | PathLike, model: SpecLike | None) -> LoadedT
 
 
 def _require_importable(model: Model) -> None:
-    if model.name.startswith(IN_MEMORY) or model.spec.__module__ == "__main__":
+    if model.name.startswith(IN_MEMORY) or (model.classes and model.spec.__module__ == "__main__"):
         raise UsageError(
             f"each version runs in a new process, which cannot import {model.spec_name}: "
             "define it at the top of a module, beside a manifest that names the package"

@@ -75,13 +75,16 @@ def check(
     trace_dir: PathLike | None = None,
     flaw_bounds: bool = True,
     propose_bounds: bool = True,
+    cfg: PathLike | None = None,
+    view: bool = True,
     progress: ProgressCallback | None = None,
 ) -> Result[CheckReport]:
     """Check the properties of a spec on a bounded instance, as `quorate check` does.
 
     `max_memory` is in bytes. With `flaw_bounds`, flaws without an `instance` get the parameters
     and properties of the manifest's instance that shows them. Without `propose_bounds`, a complete
-    search saves the pass over its states that finds the bounds of plain variables.
+    search saves the pass over its states that finds the bounds of plain variables. `cfg` is the
+    configuration of a TLA+ module, whose `VIEW` counts only with `view`.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(1, MOST_ACTORS, actors=actors)
@@ -90,7 +93,7 @@ def check(
     arguments.require_whole(max_states=max_states, max_depth=max_depth, max_memory=max_memory)
     arguments.require_whole(runs=runs, seeds=seeds)
     arguments.require_seconds(time_limit=time_limit, checkpoint_every=checkpoint_every)
-    named = arguments.model_of(spec)
+    named = arguments.model_of(spec, cfg)
     model, settings = select_layer(
         named,
         instance,
@@ -100,6 +103,8 @@ def check(
         symmetry=symmetry,
         shown=flaw_bounds,
     )
+    if not view:
+        model = model.without_view()
     settings = settings.with_partial_order(partial_order)
     if against is not None:
         against = layer_implementation(arguments.code_name(against), named, model)

@@ -29,6 +29,7 @@ from ..catalog.configuration import (
     overridden,
     read_configuration,
 )
+from ..catalog.loading import split_module
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.registry import from_manifest
@@ -109,11 +110,11 @@ def _configuration(
         config = replace(config, manifests=arguments.names_of("manifests", config.manifests))
         config.validate()
         return config, None
-    if isinstance(config, type):
+    if isinstance(config, type) or (config and split_module(str(config))):
         model = arguments.model_of(config)
         if model.manifest is None:
             raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
-        if from_manifest(model.manifest).spec is not config:
+        if from_manifest(model.manifest).classes != model.classes:
             raise UsageError(f"{model.manifest.path} is about another class than {model.name}")
         return CiConfiguration((relative(str(model.manifest.path)),)), None
     file = configuration_file(arguments.optional_path("config", config))

@@ -96,6 +96,7 @@ class _ConformOptions(TypedDict, total=False):
     max_states: int | None
     time_limit: float | None
     trace_dir: PathLike | None
+    cfg: PathLike | None
     progress: ProgressCallback | None
 
 
@@ -141,6 +142,7 @@ def conform(
     max_states: int | None = None,
     time_limit: float | None = None,
     trace_dir: PathLike | None = None,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ConformanceReport | NodeReport]:
     """Test an implementation against a spec, as `quorate conform` does.
@@ -156,7 +158,7 @@ def conform(
     arguments.require_whole(schedules=schedules, runs=runs, max_states=max_states)
     arguments.require_seconds(time_limit=time_limit)
     code = None if against is None else arguments.code_name(against)
-    named = arguments.model_of(spec)
+    named = arguments.model_of(spec, cfg)
     assignments = arguments.assignments_of(parameters)
     asked = ConformRequest(
         against=code or named.only_implementation(),

@@ -77,7 +77,7 @@ def import_trace(
     path = arguments.path_of("trace", trace)
     target = arguments.optional_path("out", out)
     layer, settings = select_layer(
-        arguments.model_of(model),
+        arguments.class_model_of(model, "import"),
         instance,
         arguments.assignments_of(parameters),
         arguments.names_of("flaws", flaws),

@@ -90,7 +90,7 @@ def infer(
     arguments.require_whole(1, LARGEST_CLAUSE, literals=literals)
     arguments.require_seconds(time_limit=time_limit)
     model, settings = select_layer(
-        arguments.model_of(spec),
+        arguments.class_model_of(spec, "infer"),
         instance,
         arguments.assignments_of(parameters),
         (),

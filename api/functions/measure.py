@@ -102,7 +102,7 @@ def measure(
     if spec is None:
         reports.append(_without_model(source, questions[0]))
     else:
-        model = arguments.model_of(spec)
+        model = arguments.class_model_of(spec, "measure")
         set_ = arguments.assignments_of(parameters)
         flaws = arguments.names_of("flaws", flaws)
         for question in questions:

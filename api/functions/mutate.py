@@ -99,7 +99,7 @@ def mutate(
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     names = arguments.names_of("instances", instances)
     paths = tuple(str(arguments.path_of("tests", path)) for path in arguments.one_or_many(tests))
-    model = arguments.model_of(spec)
+    model = arguments.class_model_of(spec, "mutate")
     if in_notebook(model.spec) and model.manifest is None:  # None can stand beside a cell.
         model = dataclasses.replace(model, manifest=implied_manifest(model, ()))
     if against is None and not (most or paths or workers):

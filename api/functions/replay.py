@@ -119,6 +119,7 @@ def replay(
     trusted: bool = False,
     trace_dir: PathLike | None = None,
     on_replay: Callable[[Any], object] | None = None,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, and then on an implementation, as `quorate replay` does.
@@ -129,7 +130,7 @@ def replay(
     nodes a `NodeReplay`. New failures of free nodes are saved in `trace_dir`.
     """
     code = None if against is None else arguments.code_name(against)
-    spec = None if model is None else arguments.model_name(model)
+    spec = arguments.optional_model_name(model, cfg)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
     sources = list(_sources(traces, spec))

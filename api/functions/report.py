@@ -32,7 +32,7 @@ from ..catalog.registry import find
 from ..folders import require_file, write_or_note
 from ..judging.change.review import review_change
 from ..judging.earlier_facts import project_at
-from ..judging.implied import implied_manifest, is_implied
+from ..judging.implied import is_implied, reported_manifest
 from ..judging.protocols import contents_of
 from ..judging.report_data import ReportLimits
 from ..judging.revisions import GitRevision
@@ -76,6 +76,7 @@ def report(
     cache: bool = True,
     since: str | None = None,
     trials: int = int(ReportLimits.trials),
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> ReportResult:
     """Judge specs, or else the configured project, and write a page, as `quorate report` does.
@@ -84,7 +85,7 @@ def report(
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, trials=trials)
-    models = [arguments.model_name(spec) for spec in arguments.one_or_many(specs)]
+    models = arguments.model_names(specs, cfg)
     if models and config is None:
         configuration = CiConfiguration(())
         folder = Path()
@@ -182,7 +183,7 @@ def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:
     found: dict[tuple[Path, str], Manifest] = {}
     for name in models:
         model = find(name)
-        manifest = model.manifest or implied_manifest(model, set_)
+        manifest = reported_manifest(model, set_)
         if held(name) and not is_built_in(manifest.path):
             manifest = replace(manifest, spec=name)
         place = Path(relative(str(manifest.path)))  # as commands are given from here

@@ -10,7 +10,7 @@ from ...checkers.specs.string_coverage import untried_in
 from ...reports.json_objects import Json
 from ...support.results import CommandResult
 from .. import arguments
-from ..arguments import Parameters, SpecLike
+from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
 from ..judging.reviewing import subject_of
@@ -39,6 +39,7 @@ def review(
     slow: bool = False,
     time_limit: float | None = None,
     workers: int = 1,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ReviewResult]:
     """Find claims that cannot fail and unused parts of a spec, as `quorate review` does."""
@@ -46,7 +47,7 @@ def review(
 
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_seconds(time_limit=time_limit)
-    model = arguments.model_of(spec)
+    model = arguments.model_of(spec, cfg)
     subject = subject_of(
         model,
         instances=arguments.names_of("instances", instances),

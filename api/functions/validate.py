@@ -102,6 +102,7 @@ def validate(
     max_states: int = 1000,
     max_unlogged: int = 8,
     time_limit: float | None = None,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[LogCheckReport]:
     """Check that a log corresponds to a run of the spec, as `quorate validate` does.
@@ -112,7 +113,7 @@ def validate(
     arguments.require_whole(max_states=max_states)
     arguments.require_seconds(time_limit=time_limit)
     layer, settings = select_layer(
-        arguments.model_of(model),
+        arguments.model_of(model, cfg),
         instance,
         arguments.assignments_of(parameters),
         arguments.names_of("flaws", flaws),

@@ -91,6 +91,11 @@ class ConformanceJob:
         """Display name: model, instance and implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
+    @property
+    def instance(self) -> str | None:
+        """The instance whose configuration the spec has; None for the first."""
+        return self.entry.name if self.trace is not None else self.code.instance or None
+
     def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
@@ -152,7 +157,7 @@ def judge_code(
     With `cache`, the result is stored for `recalled_code`.
     """
     try:
-        model = from_manifest(case.manifest)
+        model = from_manifest(case.manifest).for_instance(case.instance)
         if (system := free_nodes(model, case.code.name)) is not None:
             return _of_nodes(case, model, system, limits, trace_dir)
         source = _source(model, case.code.name) if cache else None
@@ -192,11 +197,15 @@ def _of_nodes(
 def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[JobResult | None]:
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
-        model = from_manifest(jobs[0].manifest)
-        sources = {name: _cached_source(model, name) for name in {job.code.name for job in jobs}}
+        first = from_manifest(jobs[0].manifest)
+        pairs = [(job, first.for_instance(job.instance)) for job in jobs]
+        models = {(model.name, job.code.name): model for job, model in pairs}
+        sources = {key: _cached_source(model, key[1]) for key, model in models.items()}
     except (UsageError, SpecErrors, SpecProblem):
         return [None] * len(jobs)  # reported when they are judged
-    return [_recalled(job, model, limits, sources[job.code.name]) for job in jobs]
+    return [
+        _recalled(job, model, limits, sources[model.name, job.code.name]) for job, model in pairs
+    ]
 
 
 def _cached_source(model: Model, name: str) -> str | None:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
+from ..catalog.loading import split_module
 from ..catalog.manifest import Manifest, PropertyEntry
 from ..catalog.objects import IN_MEMORY, module_of
 from ..catalog.registry import Model
@@ -17,11 +20,22 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
 
     Raises UsageError, SpecErrors, as a check with these parameters would.
     """
+    model = model.for_instance(None, set_)
     parameters = resolve_settings(model, set_=set_).parameters
     runnable(model, parameters, ())
+    called = "-".join(assignments(parameters)).replace("=", "-") or "default"
+    entry = InstanceWithoutManifest(called, parameters)
+    if (files := split_module(model.name)) is not None:
+        file, cfg = files
+        home = (model.manifest.path if model.manifest else file).parent
+        return _manifest(
+            model,
+            file,
+            file.name,
+            replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, home)),
+        )
     module = module_of(model.spec)
     file = Path(getattr(module, "__file__", None) or IN_MEMORY)
-    name = model.spec_name
     place = model.name.rpartition(":")[0]
     if place.endswith(".py"):
         place = file.stem
@@ -29,17 +43,33 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     for claim, function in model.outside.items():
         home = place if vars(module).get(function.__name__) is function else function.__module__
         outside.append(PropertyEntry(claim, f"{home}:{function.__name__}"))
-    called = "-".join(assignments(parameters)).replace("=", "-") or "default"
+    manifest = _manifest(model, file, f"{place}:{model.spec_name}", entry)
+    return replace(manifest, properties=tuple(outside))
+
+
+def reported_manifest(model: Model, set_: Sequence[str]) -> Manifest:
+    """A model's manifest with the instances that were asked for, or else the implied one."""
+    manifest = model.manifest
+    if manifest is None:
+        return implied_manifest(model, set_)
+    if manifest.module is None or (model.instances and model.all_instances == manifest.instances):
+        return manifest
+    # Implementations may name the instances of other configurations.
+    instances = model.instances or implied_manifest(model, set_).instances
+    return replace(manifest, instances=instances, implementations=(), runs=())
+
+
+def _manifest(model: Model, file: Path, spec: str, entry: InstanceWithoutManifest) -> Manifest:
     return Manifest(
         path=file,
-        name=name.lower(),
-        spec=f"{place}:{name}",
-        title=name,
+        name=model.spec_name.lower(),
+        spec=spec,
+        title=model.spec_name,
         source="",
         asked_for=(),
         inductive=(),
-        properties=tuple(outside),
-        instances=(InstanceWithoutManifest(called, parameters),),
+        properties=(),
+        instances=(entry,),
         implementations=(),
     )
 

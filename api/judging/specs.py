@@ -144,7 +144,11 @@ def judge(
 def _meaning(instance: Instance, settings: CheckSettings, source: str | None) -> SpecDigests | None:
     """The key of a verdict. Where equal IR may hide a copy or a `finally`, the source counts."""
     if not instance.compiled:
-        return None
+        # A class that CPython runs may read anything. Without one, the sources say it all.
+        if source is None or instance.spec is not None:
+            return None
+        asked = sorted(instance.parameters.items()), settings.properties
+        return SpecDigests(structure=f"{source} {asked}", names="", places="")
     means = spec_digests(restricted_to(instance.ir, settings.properties))
     if not (may_differ(instance) or instance.processes):
         return means
@@ -190,11 +194,13 @@ def recalled(
     """Return cached results for one manifest's instances if its sources are unchanged."""
     try:
         questions = [_question(case, limits) for case in cases]
-        source = source_digest(questions[0].model)
+        models = {(asked.model.name, asked.model.options): asked.model for asked in questions}
+        sources = {key: source_digest(model) for key, model in models.items()}
     except (UsageError, SpecErrors, SpecProblem):
         return [None] * len(cases)  # reported when the cases are judged
     found: list[JobResult | None] = []
     for case, question in zip(cases, questions, strict=True):
+        source = sources[question.model.name, question.model.options]
         means = cached_digests(question, source) if case.engine == EXPLORE else None
         known = None if means is None else cached_verdict(question, means, trace_dir)
         found.append(None if known is None else _told(case, question, known))

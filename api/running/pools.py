@@ -56,6 +56,11 @@ def pool_for_manifests(
         return
     paths = [manifest.path for manifest in manifests]
     files = [path for path in paths if not is_quorate_file(Path(os.path.abspath(path)))]
+    for manifest in manifests:
+        if manifest.module is not None:
+            folder = manifest.path.parent
+            files += [manifest.module, *(folder / name / "_" for name in manifest.module_path)]
+            files += [folder / entry.cfg for entry in manifest.instances if entry.cfg]
     if files:
         files.append(Path("_"))  # A manifest may name modules of the current folder.
     with _pool(cluster, files) as pool:

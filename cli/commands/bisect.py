@@ -8,11 +8,12 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from ... import api
+from ...api.arguments import optional_model_name
 from ...api.functions.bisect import BisectReport, bisection_result
 from ...api.judging.bisection import VersionBisection
 from ...api.results import Result
 from ..terminal.observer import say
-from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
+from ..terminal.options import CfgOption, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import show
 from ..terminal.status import guarded
@@ -30,8 +31,10 @@ def command(
     bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
     model: TracedOption = None,
     json: JsonOption = None,
+    cfg: CfgOption = None,
 ) -> Result[BisectReport]:
     """Find the versions of a package that introduced and fixed the bug in a trace."""
+    model = optional_model_name(model, cfg)
     return bisect(trace, package=package, good=good, bad=bad, json=json, model=model)
 
 

@@ -19,6 +19,7 @@ from ...reports.summaries import CheckSummary, RunInputs
 from ..terminal.detail import is_verbose
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
+    CfgOption,
     ClusterOption,
     ConfirmOption,
     FlawOption,
@@ -40,7 +41,7 @@ from ..terminal.outputs import JsonOutput
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
-    "explore: every reachable state. python: the same, under CPython alone. "
+    "explore: every reachable state. python: the same, not compiled. "
     "swarm: long random runs. stateful: short ones, also with code. "
     "simulate: seeded runs under faults. "
     "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
@@ -112,6 +113,10 @@ def command(
             help="Skip steps that no shortest counterexample needs.",
         ),
     ] = None,
+    view: Annotated[
+        bool,
+        typer.Option(" /--no-view", help="Ignore the VIEW of a TLA+ module.", show_default=False),
+    ] = True,
     max_states: MaxStatesOption = None,
     max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
     time_limit: TimeLimitOption = None,
@@ -127,6 +132,7 @@ def command(
     confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
+    cfg: CfgOption = None,
 ) -> Result[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     output = JsonOutput(json)
@@ -137,6 +143,7 @@ def command(
             flaws=flaw,
             properties=property_,
             instance=instance,
+            cfg=cfg,
             engine=engine,
             workers=workers,
             cluster=cluster,
@@ -147,6 +154,7 @@ def command(
             resume=resume,
             symmetry=symmetry,
             partial_order=partial_order,
+            view=view,
             max_states=max_states,
             max_depth=max_depth,
             time_limit=time_limit,

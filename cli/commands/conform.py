@@ -26,6 +26,7 @@ from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     AGAINST_HELP,
     CampaignSeedOption,
+    CfgOption,
     FlawOption,
     InstanceOption,
     JsonOption,
@@ -93,6 +94,7 @@ def command(
     time_limit: TimeLimitOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
+    cfg: CfgOption = None,
 ) -> Result[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
     output = JsonOutput(json)
@@ -104,6 +106,7 @@ def command(
             flaws=flaw,
             against=against,
             instance=instance,
+            cfg=cfg,
             cover=cover,
             beyond=beyond,
             schedules=schedules,

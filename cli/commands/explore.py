@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from ...api.arguments import optional_model_name
 from ...api.folders import DEFAULT_TRACE_DIR
 from ...support.errors import UsageError
 from ...support.omissions import doubt_lines
@@ -17,6 +18,7 @@ from ..explore_server.questions import ExploreOptions, WebUiRequest
 from ..terminal.observer import say
 from ..terminal.options import (
     MODEL_HELP,
+    CfgOption,
     FlawOption,
     InstanceOption,
     SetOption,
@@ -47,6 +49,7 @@ def command(
     ] = None,
     port: Annotated[int, int_option("Port on 127.0.0.1; 0 takes a free one.", 0, 65535)] = 0,
     browser: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
+    cfg: CfgOption = None,
 ) -> CommandResult[ExploreOptions]:
     """Step through a model or a trace in a browser, until Ctrl-C."""
     from ..explore_server.server import ExploreServer
@@ -61,7 +64,7 @@ def command(
     if step and trace is None:
         raise UsageError("--step needs a trace")
     options = ExploreOptions(
-        model=named,
+        model=optional_model_name(named, cfg),
         instance=instance,
         set_=tuple(set_ or ()),
         flaws=tuple(flaw or ()),

@@ -11,9 +11,10 @@ from typing import Annotated
 
 import typer
 
+from ...api.arguments import class_model_of
 from ...api.catalog.bounds import bounds_of
 from ...api.catalog.layers import select_layer
-from ...api.catalog.registry import Model, find, manifest_of
+from ...api.catalog.registry import Model, manifest_of
 from ...api.catalog.settings import CheckSettings, instance_options, stored
 from ...api.folders import require_writable
 from ...api.running.instances import build
@@ -83,7 +84,9 @@ def command(
     require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
     if to != TLA:
         return export_trace(parse_path(what), to, out, model)
-    found, settings = select_layer(find(what), instance, set_, flaw, property_)
+    found, settings = select_layer(
+        class_model_of(what, "export --to tla"), instance, set_, flaw, property_
+    )
     doubts = _other_bounds(found, settings) if flaw and not (instance or set_) else ()
     return export_model(found, settings, out or Path(), doubts)
 
@@ -233,6 +236,7 @@ def export_trace(
         )
     if to == "tlc":
         loaded = load(path, model)
+        loaded.model.require_class("--to tlc")
         if not loaded.instance.compiled:
             raise UsageError(f"{path}: --to tlc needs a compiled spec; {loaded.instance.refusal}")
         text = tlc_json(loaded.trace, loaded.instance.ir)

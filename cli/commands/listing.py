@@ -10,6 +10,7 @@ from typing import Annotated, Any
 import typer
 from rich.text import Text
 
+from ...api.arguments import optional_model_name
 from ...api.catalog.built_in import is_built_in
 from ...api.catalog.manifest import InstanceEntry, Manifest
 from ...api.catalog.registry import Model, Parameter, PropertyInfo, find, registered
@@ -20,10 +21,10 @@ from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line, first_that_fits
-from ...traces.trace import Setting
+from ...traces.trace import Setting, setting_text
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
-from ..terminal.options import MODEL_HELP, JsonOption
+from ..terminal.options import MODEL_HELP, CfgOption, JsonOption
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import ScreenSection, heading, more, publish, window
 from ..terminal.spec_errors import note_spec_errors
@@ -36,8 +37,10 @@ def command(
         str | None, typer.Argument(metavar="MODEL", help=f"{MODEL_HELP} Default: all.")
     ] = None,
     json: JsonOption = None,
+    cfg: CfgOption = None,
 ) -> CommandResult[object]:
     """List all models, or one's parameters, properties, flaws, instances and implementations."""
+    model = optional_model_name(model, cfg)
     return list_models(json=json) if model is None else list_model(model, json=json)
 
 
@@ -85,7 +88,7 @@ def describe(model: Model) -> dict[str, Any]:
         "name": model.name,
         "title": manifest.title if manifest else "",
         "source": manifest.source if manifest else "",
-        "spec": f"{model.spec.__module__}:{model.spec_name}",
+        "spec": model.origin,
         "parameters": [
             {
                 "name": p.name,
@@ -99,20 +102,11 @@ def describe(model: Model) -> dict[str, Any]:
         ],
         "flaws": [{"name": name, "text": text} for name, text in model.flaws.items()],
         "properties": [dataclasses.asdict(p) for p in model.properties.values()],
-        "fairness": [{"name": name, "text": text} for name, text in _fairness(model)],
-        "instances": [dataclasses.asdict(entry) for entry in nearest.instances] if nearest else [],
+        "fairness": [{"name": name, "text": text} for name, text in model.fairness.items()],
+        "instances": [dataclasses.asdict(entry) for entry in model.all_instances],
         "implementations": [e.name for e in nearest.implementations] if nearest else [],
         "logs": [e.name for e in nearest.logs] if nearest else [],
     }
-
-
-def _fairness(model: Model) -> list[tuple[str, str]]:
-    from ...language.compiler.declarations.fairness import as_written
-    from ...language.declare.temporal import fairness_of
-    from ...language.progress import fairness_text
-
-    found = fairness_of(model.spec).items()
-    return [(name, fairness_text(as_written(name, fairness))) for name, (fairness, _) in found]
 
 
 def _protocol(manifest: Manifest) -> str:
@@ -152,16 +146,16 @@ def _description(model: Model) -> Iterator[ScreenSection]:
     nearest = model.nearest
     sections = {
         "source": [(source, "")] if source else [],
-        "spec": [(f"{model.spec.__module__}:{model.spec_name}", "")],
+        "spec": [(model.origin, "")],
         "parameters": [
             (_parameter(parameter), _range(parameter)) for parameter in model.parameters.values()
         ],
         "properties": [(claim.name, _property(claim)) for claim in model.properties.values()],
-        "fairness": _fairness(model),
+        "fairness": list(model.fairness.items()),
         "flaws": list(model.flaws.items()),
     }
     if nearest:
-        sections["instances"] = [(entry.name, _instance(entry)) for entry in nearest.instances]
+        sections["instances"] = [(entry.name, _instance(entry)) for entry in model.all_instances]
         sections["implementations"] = [(entry.name, "") for entry in nearest.implementations]
         sections["logs"] = [(entry.name, "") for entry in nearest.logs]
     sections = {title: rows for title, rows in sections.items() if rows}
@@ -185,9 +179,8 @@ def _default(parameter: Parameter) -> Setting | None:
 
 
 def _parameter(parameter: Parameter) -> str:
-    if parameter.default is None:
-        return parameter.name
-    return f"{parameter.name}={str(_default(parameter)).lower()}"
+    default = _default(parameter)
+    return parameter.name if default is None else f"{parameter.name}={setting_text(default)}"
 
 
 def _range(parameter: Parameter) -> str:
@@ -196,6 +189,8 @@ def _range(parameter: Parameter) -> str:
         return " or ".join(parameter.kind)
     if parameter.kind == "bool":
         return "true or false"
+    if parameter.kind == "value":
+        return "a value, as in a .cfg"
     bounds = [f"at least {parameter.at_least}"] if parameter.at_least is not None else []
     bounds += [f"at most {parameter.at_most}"] if parameter.at_most is not None else []
     kind = "a number of nodes" if parameter.kind == "nodes" else "a whole number"
@@ -209,11 +204,15 @@ def _property(claim: PropertyInfo) -> str:
 
 def _instance(entry: InstanceEntry) -> str:
     settings = [*assignments(entry.parameters), *(f"+{flaw}" for flaw in entry.flaws)]
+    if entry.cfg:
+        settings.insert(0, entry.cfg)
+    if not entry.view:
+        settings.append("--no-view")
     if entry.symmetry is not None:
         settings.append("--symmetry" if entry.symmetry else "--no-symmetry")
     if entry.partial_order:
         settings.append("--partial-order")
-    return f"{' '.join(settings)}: {expectation(entry)}"
+    return f"{' '.join(settings)}: {expectation(entry)}".removeprefix(": ")
 
 
 def expectation(entry: InstanceEntry) -> str:

@@ -9,6 +9,7 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.arguments import optional_model_name
 from ...api.functions.replay import replay
 from ...api.results import Result
 from ...api.running.replay import files_of
@@ -21,6 +22,7 @@ from ..rendering.replays import outcome_of, replay_details
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
     AGAINST_HELP,
+    CfgOption,
     JsonOption,
     TraceDirOption,
     TracedOption,
@@ -63,9 +65,11 @@ def command(
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
     trace_dir: TraceDirOption = None,
+    cfg: CfgOption = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     with_hash_seed(next(_hash_seeds(traces), ""))
+    model = optional_model_name(model, cfg)
     return replay_all(
         traces, against=against, json=json, model=model, fixed=fixed, trace_dir=trace_dir
     )

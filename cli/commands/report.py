@@ -26,6 +26,7 @@ from ..rendering.changes import review_details
 from ..terminal.options import (
     MODEL_HELP,
     CacheOption,
+    CfgOption,
     ConfigOption,
     JobsOption,
     SetOption,
@@ -55,6 +56,7 @@ def command(
     cache: CacheOption = True,
     since: SinceOption = None,
     trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(ReportLimits.trials),
+    cfg: CfgOption = None,
 ) -> ReportResult:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     out = out or DEFAULT_OUT
@@ -64,6 +66,7 @@ def command(
         set_,
         out=None,
         config=config,
+        cfg=cfg,
         slow=slow,
         workers=workers,
         cache=cache,

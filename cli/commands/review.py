@@ -44,11 +44,18 @@ def command(
     ] = None,
     workers: options.WorkersOption = 1,
     json: options.JsonOption = None,
+    cfg: options.CfgOption = None,
 ) -> Result[ReviewResult]:
     """Find claims that cannot fail, or fail just beyond an instance, and unused parts of a spec."""
     output = JsonOutput(json)
     result = api.review(
-        model, set_, instances=instance, slow=bool(slow), time_limit=time_limit, workers=workers
+        model,
+        set_,
+        cfg=cfg,
+        instances=instance,
+        slow=bool(slow),
+        time_limit=time_limit,
+        workers=workers,
     )
     show(result, output, _details)
     if result.evidence.interrupted:

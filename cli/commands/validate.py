@@ -22,6 +22,7 @@ from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
+    CfgOption,
     FlawOption,
     InstanceOption,
     JsonOption,
@@ -69,6 +70,7 @@ def command(
     max_unlogged: Annotated[int, int_option("Maximum consecutive unlogged steps.", 0)] = 8,
     time_limit: TimeLimitOption = None,
     json: JsonOption = None,
+    cfg: CfgOption = None,
 ) -> CommandResult[LogCheckReport]:
     """Check that an implementation's log corresponds to a run of the spec."""
     output = JsonOutput(json)
@@ -78,6 +80,7 @@ def command(
         set_,
         log_map=map_,
         instance=instance,
+        cfg=cfg,
         flaws=flaw,
         unlogged=unlogged,
         order=order,

@@ -33,7 +33,7 @@ from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line
 from ...traces.display.printing import printed
 from ...traces.display.render import trace_lines
-from ...traces.trace import OF_RUNS, Setting, Trace
+from ...traces.trace import OF_RUNS, Setting, Trace, setting_text
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
@@ -130,7 +130,7 @@ def title(model: Model, settings: CheckSettings, parameters: Mapping[str, Settin
     """The heading of a result: model, non-default parameters, flaws and instance."""
     text = Text(model.name, style="bold")
     for name, value in non_defaults(model, parameters).items():
-        text.append(f" {name}={str(value).lower()}", style="not bold")
+        text.append(f" {name}={setting_text(value)}", style="not bold")
     for flaw in settings.flaws:
         text.append(f" +{flaw}", style="red")
     if settings.entry is not None:

@@ -166,7 +166,7 @@ def with_detail(command: Callable[..., None]) -> Callable[..., None]:
     return with_switches(command, run, verbose=more, quiet=less)
 
 
-MODEL_HELP = "A name from `quorate list`, path/to/file.py[:Class] or package.module:Class."
+MODEL_HELP = "A name from `quorate list`, file.py[:Class], package.module:Class or Module.tla."
 AGAINST_HELP = "Implementation: a name from the manifest, module:name or exec:COMMAND."
 ModelArgument = Annotated[str, typer.Argument(metavar="MODEL", help=MODEL_HELP)]
 ModelOption = Annotated[str, text_option("MODEL", MODEL_HELP, "--model")]
@@ -178,6 +178,8 @@ InstanceOption = Annotated[
     str | None,
     text_option("NAME", "Instance from the manifest. Default without --set and --flaw: the first."),
 ]
+_CFG = "Configuration of a TLA+ module. Default: the instance's, or the module's own."
+CfgOption = Annotated[Path | None, path_option("FILE", _CFG)]
 _SET = "Set a parameter or the size of a node set. A layer's option selects that layer."
 SetOption = Annotated[
     list[str] | None,

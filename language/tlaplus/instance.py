@@ -133,6 +133,11 @@ class ModuleInstance(Instance):
         """See `Instance`."""
         return "the evaluator"
 
+    def with_specification(self, specification: Specification) -> ModuleInstance:
+        """The instance with other actions or claims over the same variables."""
+        semantics = ModuleSemantics(specification, self.module_evaluator, self.source.kinds)
+        return replace(self, ir=_outline(semantics), specification=specification)
+
 
 def _outline(semantics: ModuleSemantics) -> SpecOutline:
     specification = semantics.specification

@@ -29,11 +29,12 @@ Files = Mapping[str, tuple[bytes, int]]
 
 _LINK = -1
 _MOST_FOLDERS = 20_000
+_SOURCES = (".py", ".toml", ".tla", ".cfg")
 _NOT_SOURCES = ("__pycache__", "node_modules", "site-packages")
 
 
 def packed(folders: Iterable[Path]) -> Files:
-    """Read the Python and TOML files below some folders, and the small ones that git tracks.
+    """Read the sources and settings below some folders, and the small ones that git tracks.
 
     Raises UsageError if that is too much.
     """
@@ -62,7 +63,7 @@ def _sources(top: Path) -> Iterator[Path]:
             below.clear()
             continue
         below[:] = [one for one in below if not one.startswith(".") and one not in _NOT_SOURCES]
-        yield from (Path(folder, name) for name in names if name.endswith((".py", ".toml")))
+        yield from (Path(folder, name) for name in names if name.endswith(_SOURCES))
         yield from filter(Path.is_symlink, (Path(folder, name) for name in below))
 
 
