@@ -32,7 +32,7 @@ class ValueOrder:
         if kind is frozenset:
             return 4, len(value), sorted(map(self.key, value))
         pairs = sorted((self.key(key), self.key(result)) for key, result in pairs_of(value))
-        return 5, len(pairs), pairs
+        return 5, len(pairs), [key for key, _ in pairs], [result for _, result in pairs]
 
     def sorted(self, values: Iterable[Value]) -> list[Value]:
         """Some values, the least first."""

@@ -1,0 +1,43 @@
+"""The error of an expression that has no value."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from ...base.diagnostics import Code, Diagnostic
+from ...base.kinds import SourceSpan
+from ..core.values import Value
+
+
+class CallSite(NamedTuple):
+    """A use of the definition `name`."""
+
+    name: str
+    span: SourceSpan
+
+
+@dataclass(eq=False)
+class EvaluationError(Exception):
+    """A failure at `span`, which the `calls` led to, the outermost first.
+
+    `arguments` are those of the step that failed, if they are known. With `is_limit`, the
+    expression may have a value, but one that is too large or too deep for us.
+    """
+
+    message: str
+    span: SourceSpan
+    calls: tuple[CallSite, ...] = ()
+    is_assertion: bool = False
+    arguments: tuple[Value, ...] = ()
+    is_limit: bool = False
+
+    def __str__(self) -> str:
+        return self.message
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return EvaluationError, (self.message, self.span), vars(self)
+
+    def diagnostic(self) -> Diagnostic:
+        """The failure as an error of the spec."""
+        return Diagnostic(Code.SIZE if self.is_limit else Code.FAILURE, self.message, self.span)

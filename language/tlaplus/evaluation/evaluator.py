@@ -1,0 +1,196 @@
+"""Evaluates the terms of a module."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
+from typing import Any
+
+from ..core import terms
+from ..core.specification import ConfiguredModule
+from ..core.terms import Name, Term
+from ..core.values import State, Value
+from .errors import CallSite, EvaluationError
+from .explaining import MAX_FRAMES, explained
+from .generation.actions import written
+from .generation.program import Mode, Program, Unit
+from .generation.scopes import Operand, Phase
+from .runtime.failures import Failure
+from .runtime.functions import LazyFunction
+from .runtime.lazy import MAX_BUILT, LazySet, checked_size, whole
+
+Step = tuple[tuple[Value, ...], State]
+"""The arguments of a step, and the state after it."""
+
+_FAILURES = (Failure, TypeError, LookupError, RecursionError)
+_STACK_BYTES = 256 * 2**20
+
+
+class Evaluator:
+    """Makes functions of terms. They raise `EvaluationError` if a term has no value."""
+
+    def __init__(self, module: ConfiguredModule) -> None:
+        self.module = module
+        self._program = Program(module, written)
+
+    def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:
+        """The value of a closed term. A set or a function may have at most `limit` elements."""
+        program = self._program
+
+        def evaluate() -> Value:
+            value = program.folded(term)
+            if value is None:
+                value = self._unfolded(term)
+            if isinstance(value, LazyFunction):
+                checked_size(value.domain, limit)
+            elif isinstance(value, LazySet | frozenset):
+                checked_size(value, limit)
+            return whole(value)
+
+        return self._guarded(evaluate, term)
+
+    def function(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., Value]:
+        """A function of a state, the next state or None, and a value for each of the names."""
+        return self._expression(term, names, Mode.VALUE)
+
+    def predicate(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., bool]:
+        """The same as `function`, for a term that must be true or false."""
+        return self._expression(term, names, Mode.TEST)
+
+    def initial_states(self, term: Term) -> list[State]:
+        """The distinct states that satisfy a predicate."""
+        program = self._program
+        name = program.function(Unit(term, Mode.ACTION, Phase.INITIAL))
+        targets = self._guarded(lambda: self._targets(name, program.blank, ()), term)
+        states = list(dict.fromkeys(map(tuple, targets)))
+        for state in states:
+            if None in state:
+                raise self._incomplete(term, state, Phase.INITIAL)
+        return states
+
+    def steps(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., list[Step]]:
+        """A function from a state, and a value for each of the names, to the steps of an action."""
+        name = self._function(term, names, Mode.ACTION)
+        namespace = self._program.namespace
+        blank = self._program.blank
+        count = len(blank)
+
+        def steps(state: State, *values: Value) -> list[Step]:
+            targets: list[Sequence[Value]] = []
+            try:
+                namespace[name](state, blank, *values, targets.append)
+            except _FAILURES as error:
+                targets = self._recovered(error, term, self._targets, name, state, values)
+            found = []
+            for target in targets:
+                arguments = target[count] if len(target) > count else ()
+                after = tuple(target[:count])
+                if None in after:
+                    raise self._incomplete(term, after, Phase.NEXT, arguments)
+                found.append((arguments, after))
+            return found
+
+        return steps
+
+    def _unfolded(self, term: Term) -> Value:
+        """Evaluate a closed term. Calls that differ only in literals share their code."""
+        program = self._program
+        names: list[Name] = []
+        values = []
+        if isinstance(term, terms.Call) and not term.definition.library:
+            values = [part.value for part in term.arguments if isinstance(part, terms.Literal)]
+            if len(values) == len(term.arguments):
+                names = list(term.definition.parameters)
+                term = term.definition.body
+        if not names and program.facts.of(term).is_constant:
+            thunk = program.namespace[program.constant_thunk(term)]
+            return thunk[1](thunk) if thunk[0] is None else thunk[0]
+        function = program.namespace[self._function(term, names, Mode.LAZY, Phase.INITIAL)]
+        return function(program.blank, program.blank, *values[: len(names)])
+
+    def _function(
+        self, term: Term, names: Sequence[Name], mode: Mode, phase: Phase = Phase.CURRENT
+    ) -> str:
+        parameters = tuple(f"p{position}" for position in range(len(names)))
+        captured = tuple(zip(names, map(Operand, parameters), strict=True))
+        return self._program.function(Unit(term, mode, phase, captured, parameters))
+
+    def _expression(self, term: Term, names: Sequence[Name], mode: Mode) -> Callable[..., Any]:
+        name = self._function(term, names, mode)
+        namespace = self._program.namespace
+        blank = self._program.blank
+
+        def evaluate(state: State, after: State | None = None, *values: Value) -> Value:
+            try:
+                return namespace[name](state, after or blank, *values)
+            except _FAILURES as error:
+                return self._recovered(error, term, namespace[name], state, after or blank, *values)
+
+        return evaluate
+
+    def _targets(self, name: str, state: State, values: Sequence[Value]) -> list[Sequence[Value]]:
+        targets: list[Sequence[Value]] = []
+        self._program.namespace[name](state, self._program.blank, *values, targets.append)
+        return targets
+
+    def _guarded(self, evaluate: Callable[[], Any], term: Term) -> Any:
+        try:
+            return evaluate()
+        except _FAILURES as error:
+            return self._recovered(error, term, evaluate)
+
+    def _recovered(
+        self, error: Exception, term: Term, evaluate: Callable[..., Any], *arguments: Any
+    ) -> Any:
+        """Explain a failure, or evaluate again on a larger stack if that is all it lacked."""
+        if not isinstance(error, RecursionError):
+            raise explained(error, self._program, term.span) from None
+        outcome = []
+
+        def again() -> None:
+            try:
+                outcome.append(evaluate(*arguments))
+            except Exception as deep_error:  # noqa: BLE001 - The caller raises it.
+                outcome.append(explained(deep_error, self._program, term.span))
+
+        _run_on_large_stack(again)
+        if isinstance(outcome[0], Exception):
+            raise outcome[0] from None
+        return outcome[0]
+
+    def _incomplete(
+        self, term: Term, state: State, phase: Phase, arguments: tuple[Value, ...] = ()
+    ) -> EvaluationError:
+        prime = "'" if phase is Phase.NEXT else ""
+        missing = [it.name + prime for it in self.module.variables if state[it.index] is None]
+        subject = "the action" if phase is Phase.NEXT else "the initial predicate"
+        term = self._labelled_part(term)
+        span = term.span
+        calls: tuple[CallSite, ...] = ()
+        if isinstance(term, terms.Call):
+            subject = f"{subject} {term.definition.name}"
+            span = term.definition.span
+            calls = (CallSite(term.definition.name, term.span),)
+        message = f"{subject} gives no value to {', '.join(missing)}"
+        return EvaluationError(message, span, calls, arguments=arguments)
+
+    def _labelled_part(self, term: Term) -> Term:
+        """The part of an action that has its name."""
+        if isinstance(term, terms.Labelled):
+            return term.body
+        parts = [term.definition.body] if isinstance(term, terms.Call) else terms.subterms(term)
+        labelled = [part for part in parts if self._program.facts.of(part).has_label]
+        return self._labelled_part(labelled[0]) if labelled else term
+
+
+def _run_on_large_stack(function: Callable[[], None]) -> None:
+    """Call a function in a thread, since the size of the present stack cannot be changed."""
+    with ExitStack() as restore:
+        restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(MAX_FRAMES)
+        restore.callback(threading.stack_size, threading.stack_size(_STACK_BYTES))
+        thread = threading.Thread(target=function, daemon=True)
+        thread.start()
+        thread.join()

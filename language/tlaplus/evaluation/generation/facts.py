@@ -1,0 +1,182 @@
+"""Finds how a term uses names and variables, which decides how arguments are passed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from ...core import terms
+from ...core.terms import Binder, Definition, Name, Term
+
+Symbol = Name | Definition
+"""A name, or a definition whose value a scope can hold."""
+
+LARGE = 1000
+"""The size at which counting stops. A recursive definition has it."""
+
+_SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
+_PRIMING = frozenset({"'", "UNCHANGED", "[]_", "<<>>_", r"\cdot"})
+_INFINITE = frozenset({"Nat", "Int", "STRING", "Seq"})
+
+
+class Facts(NamedTuple):
+    """The facts about a term and all the definitions that it calls.
+
+    Of the `free` symbols, the `strict` ones are needed by every evaluation. The `shifted` ones may
+    be evaluated in another state, under a prime or `ENABLED`.
+    """
+
+    free: frozenset[Symbol] = frozenset()
+    strict: frozenset[Symbol] = frozenset()
+    shifted: frozenset[Symbol] = frozenset()
+    variables: frozenset[int] = frozenset()
+    has_prime: bool = False
+    has_label: bool = False
+    has_loop: bool = False
+    has_infinite_set: bool = False
+    size: int = 1
+
+    def joined(self, other: Facts) -> Facts:
+        """The facts about two terms that are both evaluated."""
+        return Facts(
+            self.free | other.free,
+            self.strict | other.strict,
+            self.shifted | other.shifted,
+            self.variables | other.variables,
+            self.has_prime or other.has_prime,
+            self.has_label or other.has_label,
+            self.has_loop or other.has_loop,
+            self.has_infinite_set or other.has_infinite_set,
+            min(self.size + other.size, LARGE),
+        )
+
+    def without(self, symbols: Iterable[Symbol]) -> Facts:
+        """The facts outside a construct that binds some symbols."""
+        bound = frozenset(symbols)
+        return self._replace(
+            free=self.free - bound, strict=self.strict - bound, shifted=self.shifted - bound
+        )
+
+    @property
+    def is_constant(self) -> bool:
+        """Whether the value is the same in every state and scope."""
+        if self.variables or self.has_prime or self.has_label:
+            return False
+        return not any(isinstance(symbol, Name) for symbol in self.free)
+
+
+_LEAF = Facts()
+
+
+def is_recursive_function(definition: Definition) -> bool:
+    r"""Whether a definition is `f[x \in S] == e`, where `e` may use `f`."""
+    body = definition.body
+    is_function = isinstance(body, terms.Binding) and body.binder is Binder.FUNCTION
+    return is_function and definition.is_recursive
+
+
+class FactTable:
+    """Remembers the facts about terms."""
+
+    def __init__(self) -> None:
+        self._known: dict[Term | Definition, Facts] = {}
+        self._guesses: dict[Definition, Facts] = {}
+        self._entered: set[Definition] = set()
+
+    def of(self, term: Term) -> Facts:
+        """The facts about a term. Those of recursive definitions are a least fixed point."""
+        known = self._known
+        settled = len(known)
+        self._guesses.clear()
+        while term not in known:
+            self._entered.clear()
+            is_stable = False
+            try:
+                self._of(term)
+                found = {definition: known[definition] for definition in self._guesses}
+                is_stable = found == self._guesses
+                self._guesses = found
+            finally:
+                while not is_stable and len(known) > settled:
+                    known.popitem()
+        return known[term]
+
+    def _of(self, term: Term) -> Facts:
+        facts = self._known.get(term)
+        if facts is None:
+            facts = self._known[term] = self._found(term)
+        return facts
+
+    def _of_body(self, definition: Definition) -> Facts:
+        if definition not in self._known:
+            if definition in self._entered:
+                return self._guesses.setdefault(definition, Facts(has_loop=True, size=LARGE))
+            self._entered.add(definition)
+            self._known[definition] = self._of(definition.body)
+        return self._known[definition]
+
+    def _strict(self, parts: Iterable[Term | None]) -> frozenset[Symbol]:
+        return frozenset().union(*[self._of(part).strict for part in parts if part is not None])
+
+    def _found(self, term: Term) -> Facts:
+        facts = _LEAF
+        for part in terms.subterms(term):
+            facts = facts.joined(self._of(part))
+        match term:
+            case terms.Builtin():
+                return self._of_builtin(term, facts)
+            case terms.Variable():
+                return Facts(variables=frozenset({term.index}))
+            case terms.Reference():
+                return facts._replace(free=facts.free | {term.name}, strict=frozenset({term.name}))
+            case terms.Call():
+                return self._of_call(term, facts)
+            case terms.Lambda():
+                return facts._replace(strict=frozenset()).without(term.parameters)
+            case terms.Let():
+                return facts.without(term.definitions)
+            case terms.Binding():
+                strict = self._strict(bound.domain for bound in term.bounds)
+                names = [name for bound in term.bounds for name in bound.names]
+                return facts._replace(strict=strict, has_loop=True).without(names)
+            case terms.Except():
+                strict = self._strict([term.function, *term.path])
+                return facts._replace(strict=strict).without([term.old])
+            case terms.Case():
+                strict = self._strict([term.other])
+                for condition, result in reversed(term.arms):
+                    strict = self._of(condition).strict | (self._of(result).strict & strict)
+                return facts._replace(strict=strict)
+            case terms.Labelled():
+                return facts._replace(strict=self._of(term.body).strict, has_label=True)
+        return facts
+
+    def _of_builtin(self, term: terms.Builtin, facts: Facts) -> Facts:
+        if term.name in _SHORT_CIRCUITS:
+            return facts._replace(strict=self._strict(term.arguments[:1]))
+        if term.name in _PRIMING or term.name == "ENABLED":
+            has_prime = term.name in _PRIMING
+            return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)
+        if term.name in _INFINITE:
+            return facts._replace(has_infinite_set=True)
+        return facts
+
+    def _of_call(self, term: terms.Call, facts: Facts) -> Facts:
+        definition = term.definition
+        body = self._of_body(definition)
+        strict: frozenset[Symbol] = frozenset()
+        shifted = facts.shifted
+        for parameter, argument in zip(definition.parameters, term.arguments, strict=True):
+            if parameter in body.strict:
+                strict |= self._of(argument).strict
+            if parameter in body.shifted:
+                shifted |= self._of(argument).free
+            if isinstance(argument, terms.Lambda):
+                primed = self._of(argument.body).shifted
+                if not primed.isdisjoint(argument.parameters):
+                    shifted |= facts.free
+        facts = facts._replace(strict=strict, shifted=shifted)
+        if not term.arguments and (definition.is_local or is_recursive_function(definition)):
+            itself = frozenset({definition})
+            facts = Facts(free=itself, strict=itself)
+        return facts.joined(body.without(definition.parameters))

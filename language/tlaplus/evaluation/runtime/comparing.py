@@ -1,0 +1,92 @@
+"""Refuses to compare values of different kinds, such as `1 = "a"`, which TLA+ leaves open.
+
+TLC stops at the first difference, so it finds some of these only by the luck of its order. The
+checks here fail if every order would, and usually look at just one pair of values.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from ...core.values import Boolean, Function, ModelValue, Value
+from .failures import Failure
+
+SCALARS = frozenset({int, str, Boolean, ModelValue})
+_FUNCTIONS = (tuple, Function)
+
+
+def are_incomparable(left: Value, right: Value) -> bool:
+    """Whether it is an error to compare two values."""
+    kind = type(left)
+    other = type(right)
+    if kind is not other:
+        if kind in _FUNCTIONS and other in _FUNCTIONS:
+            keys = left if kind is Function else right
+            return len(left) == len(right) and all_incomparable((1,), keys)
+        return kind is not ModelValue and other is not ModelValue
+    if kind in SCALARS or len(left) != len(right):
+        return False
+    if kind is Function:
+        return _are_incomparable_functions(left, right)
+    if kind is frozenset:
+        return all_incomparable(left, right)
+    for index, item in enumerate(left):
+        if item != right[index]:
+            return are_incomparable(item, right[index])
+    return False
+
+
+def _are_incomparable_functions(left: Function, right: Function) -> bool:
+    if left.keys() != right.keys():
+        return all_incomparable(left, right)
+    for key, result in left.items():
+        if result != right[key] and not are_incomparable(result, right[key]):
+            return False
+    return left != right
+
+
+def all_incomparable(lefts: Iterable[Value], rights: Collection[Value]) -> bool:
+    """Whether there are pairs without a model value, and all of them are incomparable."""
+    has_pair = False
+    for left in lefts:
+        if type(left) is ModelValue:
+            continue
+        for right in rights:
+            if type(right) is not ModelValue:
+                if not are_incomparable(left, right):
+                    return False
+                has_pair = True
+        if not has_pair:
+            break
+    return has_pair
+
+
+def equal(left: Value, right: Value) -> bool:
+    """`left = right`."""
+    if left is right or left == right:
+        return True
+    if are_incomparable(left, right):
+        raise Failure("cannot compare {} with {}", left, right)
+    return False
+
+
+def check_elements(left: frozenset[Value], right: frozenset[Value]) -> None:
+    """Fail if two sets hold different kinds of values."""
+    if all_incomparable(left, right):
+        raise Failure("cannot compare the elements of {} with those of {}", left, right)
+
+
+def set_of(items: Sequence[Value]) -> frozenset[Value]:
+    """The set of some values, which must be comparable."""
+    result = frozenset(items)
+    if len(result) < 2:
+        return result
+    kinds = set(map(type, result))
+    if len(kinds) > 1:
+        first, *others = (item for item in items if type(item) is not ModelValue)
+        is_mixed = any(type(it) is not type(first) and are_incomparable(first, it) for it in others)
+    else:
+        is_mixed = not kinds <= SCALARS and all_incomparable(items[:1], items[1:])
+    if is_mixed:
+        raise Failure("cannot compare the elements of {} with each other", result)
+    return result

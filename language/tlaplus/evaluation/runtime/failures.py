@@ -1,0 +1,39 @@
+"""Failures of operations. They get their place later, from the traceback."""
+
+from __future__ import annotations
+
+from ...core.order import ValueOrder
+from ...core.printing import shown
+from ...core.values import Value
+
+_LONGEST_VALUE = 300
+
+
+class Failure(Exception):
+    """An operation has no result. The template has a `{}` for each of the values."""
+
+    def __init__(self, template: str, *values: Value) -> None:
+        self.template = template
+        self.values = values
+
+    def message(self, order: ValueOrder) -> str:
+        """The text, in which long values are cut."""
+        texts = [shown(value, order) for value in self.values]
+        return self.template.format(*map(_cut, texts))
+
+
+class FailedAssertion(Failure):
+    """The condition of an `Assert` is false."""
+
+
+class TooLarge(Failure):
+    """A finite set exceeds a limit."""
+
+
+def expected(kind: str, value: Value) -> Failure:
+    """The failure for a value of the wrong kind."""
+    return Failure(f"expected {kind}, but the value is {{}}", value)
+
+
+def _cut(text: str) -> str:
+    return text if len(text) <= _LONGEST_VALUE else f"{text[:_LONGEST_VALUE]} ..."

@@ -1,0 +1,201 @@
+"""Values that are computed only as far as they are used, and the enumeration of sets.
+
+A lazy value may be an argument or a result of an operator. It is never part of another value.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from ...core.order import ValueOrder
+from ...core.values import ModelValue, Value
+from .comparing import all_incomparable, check_elements
+from .failures import Failure, TooLarge, expected
+
+MAX_BUILT = 1_000_000
+"""The most elements of a set that is built as a value. This is TLC's default too."""
+MAX_ENUMERATED = 20_000_000
+"""The most elements that a bound variable ranges over."""
+_MAX_REMEMBERED = 50_000
+
+Elements = Callable[[Value], Iterable[Value]]
+"""A function that enumerates a set."""
+
+
+class Lazy:
+    """A set or a function."""
+
+    def whole(self) -> Value:
+        """The value in its ordinary representation."""
+        raise NotImplementedError
+
+
+class LazySet(Lazy):
+    """A set that is known by its construction from `parts`."""
+
+    is_sorted = True
+    """Whether `elements` keeps the order of values, if the enumeration of the parts does."""
+    description = "this set"
+
+    def __init__(self, *parts: Value) -> None:
+        self.parts = [checked_set(part) for part in parts]
+        self.known_members: set[Value] = set()
+        self.listed: tuple[Value, ...] | None = None
+        self._whole: frozenset[Value] | None = None
+
+    def __repr__(self) -> str:
+        return self.description
+
+    def has(self, value: Value) -> bool:
+        """Whether a value is an element."""
+        raise NotImplementedError
+
+    def size(self) -> float:
+        """The number of elements. It is infinite if they cannot be enumerated."""
+        return math.inf
+
+    def elements(self, of: Elements) -> Iterable[Value]:
+        """The elements, given that there are some, and finitely many."""
+        raise NotImplementedError
+
+    def is_finite(self) -> bool:
+        """`IsFiniteSet`."""
+        return self.size() < math.inf or all(map(is_finite, self.parts))
+
+    def at_most(self, limit: int, of: Elements) -> Iterable[Value]:
+        """The elements, or a failure if there are too many."""
+        return self.elements(of) if checked_size(self, limit) else ()
+
+    def whole(self) -> frozenset[Value]:
+        """The set of all elements."""
+        if self._whole is None:
+            self._whole = frozenset(self.at_most(MAX_BUILT, whole))
+        return self._whole
+
+    def foreign(self, value: Value) -> bool:
+        """The result of `has` for a value of another kind than the elements."""
+        if type(value) is ModelValue:
+            return False
+        raise Failure("cannot compare {} with the elements of {}", value, self)
+
+
+def whole(value: Value) -> Value:
+    """A value that is not lazy."""
+    return value.whole() if isinstance(value, Lazy) else value
+
+
+def checked_set(value: Value) -> Value:
+    """A value that must be a set."""
+    if type(value) is frozenset or isinstance(value, LazySet):
+        return value
+    raise expected("a set", value)
+
+
+def size_of(values: Value) -> float:
+    """The number of elements of a set."""
+    return values.size() if isinstance(values, LazySet) else len(checked_set(values))
+
+
+def checked_size(values: Value, limit: int) -> int:
+    """The number of elements of a set, which must not exceed a limit."""
+    size = size_of(values)
+    if size == math.inf:
+        raise Failure("cannot enumerate {}, since that needs infinitely many values", values)
+    if size > limit:
+        raise TooLarge(f"cannot enumerate {{}}: it has more than {limit:,} elements", values)
+    return int(size)
+
+
+def is_finite(values: Value) -> bool:
+    """`IsFiniteSet(values)`."""
+    return type(values) is frozenset or bool(checked_set(values).is_finite())
+
+
+def member(value: Value, values: Value) -> bool:
+    r"""`value \in values`."""
+    if type(values) is frozenset:
+        if value in values:
+            return True
+        if type(value) is not ModelValue and all_incomparable((value,), values):
+            raise Failure("cannot compare {} with the elements of {}", value, values)
+        return False
+    if not isinstance(values, LazySet):
+        raise expected("a set", values)
+    known = values.known_members
+    if value in known:
+        return True
+    if not values.has(value):
+        return False
+    if len(known) > _MAX_REMEMBERED:
+        known.clear()
+    known.add(value)
+    return True
+
+
+def all_members(items: Iterable[Value], values: Value) -> bool:
+    """Whether all items are in a set. The outcome does not depend on their order."""
+    failures = []
+    for item in items:
+        try:
+            if not member(item, values):
+                return False
+        except Failure as failure:
+            failures.append(failure)
+    if failures:
+        raise min(failures, key=lambda failure: failure.message(ValueOrder(())))
+    return True
+
+
+def includes(values: Value, part: frozenset[Value]) -> bool:
+    """Whether a set has all elements of another, which is not lazy."""
+    if type(values) is not frozenset:
+        return all_members(part - checked_set(values).known_members, values)
+    if part <= values:
+        return True
+    check_elements(part, values)
+    return False
+
+
+class Enumerator:
+    """Enumerates sets in the order of values, so that no result depends on hashes."""
+
+    def __init__(self, order: ValueOrder) -> None:
+        self.listed: dict[Value, tuple[Value, ...]] = {}
+        self._keys = _SortKeys(order)
+        self._weight = 0
+
+    def ordered(self, values: Value) -> Iterable[Value]:
+        """The elements of a set, the least first."""
+        if type(values) is not frozenset:
+            return self._of_lazy(checked_set(values))
+        listed = self.listed.get(values)
+        if listed is None:
+            self._weight += len(values)
+            if self._weight > 10 * _MAX_REMEMBERED:
+                self._weight = 0
+                self.listed.clear()
+            listed = self.listed[values] = tuple(sorted(values, key=self._keys.__getitem__))
+        return listed
+
+    def _of_lazy(self, values: LazySet) -> Iterable[Value]:
+        if values.listed is None:
+            if not values.is_sorted:
+                return self.ordered(values.whole())
+            elements = values.at_most(MAX_ENUMERATED, self.ordered)
+            if values.size() > _MAX_REMEMBERED:
+                return elements
+            values.listed = tuple(elements)
+        return values.listed
+
+
+class _SortKeys(dict[Value, Any]):
+    def __init__(self, order: ValueOrder) -> None:
+        self._order = order
+
+    def __missing__(self, value: Value) -> Any:
+        if len(self) > _MAX_REMEMBERED:
+            self.clear()
+        key = self[value] = self._order.key(value)
+        return key
