@@ -19,8 +19,8 @@ from .values.universe import Universe
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
-    from .cpython.rules import PropertyRule
     from .cpython.semantics import CPythonSemantics
+    from .machine import PropertyRule
 
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""

@@ -24,8 +24,9 @@ from .values.core import State, Value
 from .values.labels import Label, Transition, Trap, Trapped
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from .cpython.machine import MachineStep, PrunedStep, SpecMachine
+    from .cpython.machine import SpecMachine
     from .cpython.snapshots import Snapshot
+    from .machine import MachineStep, PrunedStep
 
 R = TypeVar("R")
 
@@ -74,7 +75,7 @@ class ReferenceSemantics:
 
     @cached_property
     def _starts(self) -> list[MachineStep] | None:
-        from .cpython.machine import MachineStep
+        from .machine import MachineStep
 
         if self.machine is not None:
             with contextlib.suppress(*_NO_OPINION), self.machine.entered():
@@ -261,7 +262,8 @@ class ReferenceSemantics:
             return ""
         if label is not None and _limited(self.taken(state, label)):
             return ""
-        from .cpython.semantics import AliasedState, CPythonSemantics
+        from .cpython.machine import AliasedState
+        from .cpython.semantics import CPythonSemantics
 
         with contextlib.suppress(*_NO_OPINION):
             exact = AliasedState.of(self.machine, snapshot)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from .base.kinds import Kind, PropertyKind
+from .machine import Machine
 from .values.core import Node, State, Value
 from .values.labels import Label, Transition, Trap
 
@@ -69,6 +70,10 @@ class OutlineSemantics(Semantics, Protocol):
 
     guard: Callable[[], AbstractContextManager[None]]
     """The context in which the author's code runs."""
+
+    @property
+    def machine(self) -> Machine:
+        """The spec as the plain engine searches it."""
 
     def unbounded(self) -> OutlineSemantics:
         """The semantics in which no step is cut."""

@@ -18,6 +18,7 @@ from ...language.obstacles import obstacle_lines
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
 from ...support.limits import Deadline
+from ...support.omissions import OmissionKind
 from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
@@ -207,13 +208,15 @@ def _python(job: _EngineInputs) -> CheckResult:
         properties=settings.properties,
         limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
         deadlock=settings.deadlock,
+        symmetry=settings.symmetry,
         progress=job.progress.say,
         announce=job.progress.tell,
     )
+    is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
     why = "the spec runs under CPython"
     return replace(
         result,
-        symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry else (),
+        symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry and not is_reduced else (),
         unskipped=why if settings.partial_order else "",
     )
 

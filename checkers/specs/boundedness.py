@@ -22,6 +22,7 @@ from ...language.cpython.semantics import CPythonSemantics
 from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.declare.strings import syntax_of
 from ...language.instance import Instance
+from ...language.machine import Machine
 from ...language.reference import ReferenceSemantics
 from ...language.values.core import State
 from ...language.values.labels import Trap, Trapped
@@ -46,10 +47,10 @@ def plain_engine_of(instance: Instance) -> SpecMachine | None:
 
 
 def unbounded(
-    parts: Sequence[GrowingPart], machine: SpecMachine | None, deadline: Deadline
+    parts: Sequence[GrowingPart], machine: Machine | None, deadline: Deadline
 ) -> tuple[GrowingPart, ...]:
     """The parts that are not seen to be bounded, or to stall, before the deadline."""
-    if machine is None or not parts:
+    if not isinstance(machine, SpecMachine) or not parts:
         return tuple(parts)
     ceilings = list(_ceilings(machine))
     records = [_Record(part, _is_guarded(part, ceilings)) for part in parts]

@@ -4,24 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
-from typing import TYPE_CHECKING
 
-from ...language.cpython.instrumented import PERMUTED
 from ...language.declare.strings import named_strings
 from ...language.instance import Instance
 from ...language.ir.analysis.guard_values import candidates_of
 from ...language.ir.capacity import parts
 from ...language.ir.types import is_string
+from ...language.machine import Machine
 from ...language.outline import SpecOutline
 from ...support.annotations import annotations_of
 from ...support.omissions import Omission, OmissionKind
 
-if TYPE_CHECKING:
-    from ...language.cpython.machine import SpecMachine
-
-_GUESSED = "strings other than those that the spec names were not tried"
-_NARROWED = "failures ahead of the guard for other values than it admits were not looked for"
 _LISTED = 6
 """Strings that a note lists, at most."""
 
@@ -33,23 +26,9 @@ def untried_in(instance: Instance) -> Iterator[Omission]:
     return untried_strings(instance)
 
 
-def untried_by(machine: SpecMachine) -> Iterator[Omission]:
-    """The values, orders and identities that CPython has left out so far."""
-    late: set[str] = set()
-    for name, rule in machine.rules.actions.items():
-        arguments = machine.arguments(rule)
-        late |= {f"{name}({parameter})" for parameter in arguments.late}
-        for parameters, why in (arguments.guessed, _GUESSED), (arguments.narrowed, _NARROWED):
-            for parameter in sorted(parameters):
-                yield OmissionKind.UNTRIED_VALUE.of(f"{name}({parameter})", why)
-    yield from _guarded_late(late)
-    if machine.objects.trials.sampled:
-        sets = f"every order of a set with more than {PERMUTED} elements"
-        yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
-    for function in machine.objects.trials.untried_functions():
-        yield OmissionKind.NO_SOURCE.of(function.__name__)
-    for file, line in sorted(machine.objects.trials.identity_tests):
-        yield OmissionKind.VALUE_IDENTITY.of(f"{Path(file).name}:{line}")
+def untried_by(machine: Machine) -> Iterator[Omission]:
+    """The values, orders and identities that the plain engine has left out so far."""
+    return iter(machine.omissions())
 
 
 def _guarded_late(parameters: set[str]) -> Iterator[Omission]:

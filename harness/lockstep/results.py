@@ -17,8 +17,9 @@ from ..adapter import AnyAdapter, Control
 from .external import ExternalAdapter, ExternalResult
 
 if TYPE_CHECKING:
-    from ...language.cpython.machine import MachineStep, SpecMachine
+    from ...language.cpython.machine import SpecMachine
     from ...language.cpython.snapshots import Snapshot
+    from ...language.machine import MachineStep
 
 _KEPT = 1 << 16  # steps whose results are kept in memory
 

@@ -6,19 +6,25 @@ comes from the abstract steps that have led there. So a run stands for a set of 
 
 from __future__ import annotations
 
+from typing import Protocol
+
+from ..machine import Image, Machine
 from ..values.core import State
 from ..values.labels import Trap
-from .machine import SpecMachine
+from .objects import StateRestorer
 from .snapshots import Snapshot
 
-Image = frozenset[Snapshot]
-"""The abstract states that a run may have led to. There are none if it does not refine the spec."""
+
+class _MappedMachine(Machine, Protocol):
+    objects: StateRestorer
+
+    def abstract(self, name: str, state: Snapshot) -> tuple[_MappedMachine, Snapshot]: ...
 
 
 class RefinementTracker:
     """One refinement of a machine, which has to be entered. Its methods raise `Trapped`."""
 
-    def __init__(self, machine: SpecMachine, name: str) -> None:
+    def __init__(self, machine: _MappedMachine, name: str) -> None:
         self._machine, self._name = machine, name
         self._next: dict[Snapshot | None, dict[State, set[Snapshot]]] = {}
         self._images: dict[tuple[Image | None, Snapshot], Image] = {}
@@ -42,7 +48,7 @@ class RefinementTracker:
         return frozenset([self._machine.abstract(self._name, state)[1]])
 
     def _successors(
-        self, abstract: SpecMachine, state: Snapshot | None
+        self, abstract: _MappedMachine, state: Snapshot | None
     ) -> dict[State, set[Snapshot]]:
         """The next states by their values or, without a state, the initial ones."""
         if state not in self._next:

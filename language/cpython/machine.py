@@ -4,21 +4,28 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import dis
 from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
-from typing import Any, NamedTuple
+from pathlib import Path
+from typing import Any
 
 from ...support.limits import Deadline
+from ...support.omissions import Omission, OmissionKind
 from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
-from ..declare.processes import expansion_of
+from ..declare.processes import expansion_of, variables_of
+from ..machine import Conventions, Image, MachineStep, Predicate, PrunedStep, UncheckedClaim
 from ..undone_changes import UndoneChanges
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
+from .abstraction import RefinementTracker
 from .arguments import ArgProbeOutcome, ArgumentEnumerator, Binding
 from .failures import trap_of
+from .guards import is_switched_off
+from .instrumented import PERMUTED
 from .memo import grafted, kept_in
 from .object_structure import attributes_of, is_written_in_python
 from .objects import StateRestorer
@@ -29,20 +36,35 @@ from .rules import ActionRule, Function
 from .snapshots import FrozenObject, Snapshot, SnapshotReader, UnstorableError, is_set_of_values
 from .views import plain_result
 
-
-class MachineStep(NamedTuple):
-    """A step with its next state or trap."""
-
-    label: Label
-    target: Snapshot | Trap
+_GUESSED = "strings other than those that the spec names were not tried"
+_NARROWED = "failures ahead of the guard for other values than it admits were not looked for"
 
 
-class PrunedStep(NamedTuple):
-    """A step that ends at a `within`, the words of that bound, and the choices before it."""
+class AliasedState(tuple[Value, ...]):
+    """A state that knows what its values do not show: sharing, classes and the order of dicts."""
 
-    label: Label
-    beyond: str
-    choices: tuple[Value, ...] = ()
+    machine: SpecMachine
+    snapshot: Snapshot
+
+    @classmethod
+    def of(cls, machine: SpecMachine, snapshot: Snapshot) -> AliasedState:
+        """The state of a snapshot."""
+        made = cls(machine.objects.state(snapshot))
+        made.machine, made.snapshot = machine, snapshot
+        return made
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, AliasedState) and other.machine is self.machine:
+            return self.snapshot == other.snapshot
+        return tuple(self) == other
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = tuple.__hash__
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return tuple, (tuple(self),)
 
 
 @dataclasses.dataclass(eq=False)
@@ -62,7 +84,18 @@ _DISABLED: _Recorded = (), ()
 
 
 class SpecMachine(PropertyEvaluator):
-    """A program as a transition system over snapshots."""
+    """A program as a transition system over snapshots. See `Machine`."""
+
+    conventions = Conventions(
+        interpreter="CPython",
+        guard="require(...)",
+        waiting_claims="@eventually or @leads_to",
+        suggests_bounds=True,
+        reports_later_errors=True,
+    )
+    action_constraint: Predicate | None = None
+    unchecked: Sequence[UncheckedClaim] = ()
+    has_behaviour = True
 
     def __init__(
         self, program: SpecProgram, added: Mapping[str, Function], *, ordering: bool = True
@@ -85,6 +118,55 @@ class SpecMachine(PropertyEvaluator):
             rule: dataclasses.replace(rule, function=self._undone.trial(rule.function))
             for rule in (self.rules.actions.values() if loops else ())
         }
+
+    @property
+    def variables(self) -> tuple[str, ...]:
+        """See `Machine`."""
+        return self.program.names
+
+    def shown(self, state: Snapshot) -> AliasedState:
+        """See `Machine`."""
+        return AliasedState.of(self, state)
+
+    def tracker(self, refinement: str) -> Callable[[Image | None, Snapshot], Image]:
+        """See `Machine`."""
+        return RefinementTracker(self, refinement).after
+
+    def reduction(self, *, symmetry: bool) -> None:
+        """A class declares no view, and only the compiler can verify its symmetry."""
+
+    def has_assertions(self) -> bool:
+        """True if the code has an `assert` or a `raise`."""
+        return any(dis.opmap["RAISE_VARARGS"] in code.co_code[::2] for code in self.reach.codes())
+
+    def is_switched_off(self, action: str) -> bool:
+        """See `Machine`."""
+        return is_switched_off(self.rules.actions[action].function, self.program.parameters)
+
+    def objection(self) -> str:
+        """A process means what its coroutine does, whose locals keep their identity at a point."""
+        if self.objects.trials.identity_tests and variables_of(self.program.spec):
+            return "a real coroutine may give another answer to an `is`"
+        return ""
+
+    def omissions(self) -> Iterator[Omission]:
+        """The values, orders and identities that CPython has left out so far."""
+        late: set[str] = set()
+        for name, rule in self.rules.actions.items():
+            arguments = self.arguments(rule)
+            late |= {f"{name}({parameter})" for parameter in arguments.late}
+            for parameters, why in (arguments.guessed, _GUESSED), (arguments.narrowed, _NARROWED):
+                for parameter in sorted(parameters):
+                    yield OmissionKind.UNTRIED_VALUE.of(f"{name}({parameter})", why)
+        if late:
+            yield OmissionKind.LATE_GUARD.of(", ".join(sorted(late)))
+        if self.objects.trials.sampled:
+            sets = f"every order of a set with more than {PERMUTED} elements"
+            yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
+        for function in self.objects.trials.untried_functions():
+            yield OmissionKind.NO_SOURCE.of(function.__name__)
+        for file, line in sorted(self.objects.trials.identity_tests):
+            yield OmissionKind.VALUE_IDENTITY.of(f"{Path(file).name}:{line}")
 
     def initial_states(self, cuts: list[PrunedStep] | None = None) -> list[Snapshot | Trap]:
         """The states after `@start`. Raises DeclarationError if a variable has no value there."""

@@ -24,6 +24,7 @@ from ..declare.claims import (
 from ..declare.declarations import Condition, mark_of
 from ..declare.members import DeclarationError, DeclarationErrors, evaluated
 from ..declare.temporal import fairness_of
+from ..machine import FairnessRule, PropertyRule
 from .declared_types import ANYTHING, DeclaredType
 from .program import SpecProgram
 
@@ -48,34 +49,6 @@ class ActionRule:
         """True if it returns nothing, by its body or by its annotation."""
         declared = annotations_of(inspect.unwrap(self.function)).get("return", Any)
         return only_asserts(self.function) or declared in (None, "None")
-
-
-@dataclasses.dataclass(frozen=True, eq=False)
-class PropertyRule:
-    """A property. The fields are those of its decorator, with the names resolved.
-
-    `cases` are the values of the parameters of a claim of progress; `()` alone for other claims.
-    """
-
-    name: str
-    kind: PropertyKind
-    function: Function
-    cases: tuple[tuple[Any, ...], ...] = ((),)
-    by: tuple[str, ...] = ()
-    when: Function | None = None
-    once: Function | None = None
-    fairness: tuple[str, ...] = ()
-    faults_stop: bool = False
-
-
-@dataclasses.dataclass(frozen=True)
-class FairnessRule:
-    """A fairness of some actions, for each value of `per`; with None, for each single step."""
-
-    name: str
-    strong: bool
-    actions: tuple[str, ...]
-    per: tuple[str, ...] | None
 
 
 class SpecRules:

@@ -9,38 +9,12 @@ from contextlib import AbstractContextManager
 from typing import Any
 
 from ..base.kinds import TrapKind
+from ..machine import Image, MachineStep, PrunedStep
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
-from .abstraction import Image, RefinementTracker
-from .machine import MachineStep, PrunedStep, SpecMachine
+from .abstraction import RefinementTracker
+from .machine import AliasedState, SpecMachine
 from .snapshots import Snapshot
-
-
-class AliasedState(tuple[Value, ...]):
-    """A state that knows what its values do not show: sharing, classes and the order of dicts."""
-
-    machine: SpecMachine
-    snapshot: Snapshot
-
-    @classmethod
-    def of(cls, machine: SpecMachine, snapshot: Snapshot) -> AliasedState:
-        """The state of a snapshot."""
-        made = cls(machine.objects.state(snapshot))
-        made.machine, made.snapshot = machine, snapshot
-        return made
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, AliasedState) and other.machine is self.machine:
-            return self.snapshot == other.snapshot
-        return tuple(self) == other
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    __hash__ = tuple.__hash__
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        return tuple, (tuple(self),)
 
 
 class CPythonSemantics:

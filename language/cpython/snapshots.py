@@ -19,6 +19,7 @@ from itertools import chain
 from operator import attrgetter
 from typing import Any, cast
 
+from ..machine import NestingError
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..values.core import Text
 from ..values.tuples import Row
@@ -47,10 +48,6 @@ class UnstorableError(Exception):
 def _unstorable(what: str) -> UnstorableError:
     advice = "store what it stands for, as a list, say"
     return UnstorableError(f"a {what} cannot be part of a state: {advice}")
-
-
-class NestingError(MemoryError):
-    """A chain of objects is longer than the stack has room for."""
 
 
 class FrozenObject:

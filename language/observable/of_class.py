@@ -10,9 +10,10 @@ from typing import Any
 
 from ..base.kinds import Kind
 from ..cpython.declared_types import DeclaredInt, DeclaredStr, DeclaredType, StoreMode
-from ..cpython.machine import MachineStep, SpecMachine
-from ..cpython.semantics import AliasedState, CPythonSemantics
+from ..cpython.machine import AliasedState, SpecMachine
+from ..cpython.semantics import CPythonSemantics
 from ..cpython.snapshots import UnstorableError
+from ..machine import MachineStep
 from ..runtime.collections import Nodes
 from ..runtime.frozen import freeze
 from ..semantics import MOST_ARGUMENTS, ClaimValue, StepOutcome, VariableRoles

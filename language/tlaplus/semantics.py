@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
 from typing import NamedTuple
 
 from ..base.kinds import Kind
@@ -15,6 +15,7 @@ from .core.specification import Action, Fairness, Specification
 from .core.terms import Builtin, Name, Term
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .machine import ModuleMachine
 from .public import PublicForm, exact_state, exact_value, trap_of
 
 _REMEMBERED_EXPANSIONS = 4096
@@ -59,6 +60,11 @@ class ModuleSemantics:
         self._stepper = cache(evaluator.steps)
         self._steps = lru_cache(_REMEMBERED_EXPANSIONS)(self._expanded)
         self._initial: list[State | Trap] | None = None
+
+    @cached_property
+    def machine(self) -> ModuleMachine:
+        """See `OutlineSemantics`."""
+        return ModuleMachine(self.specification, self.evaluator, self.form)
 
     def unbounded(self) -> ModuleSemantics:
         """See `OutlineSemantics`."""

@@ -102,7 +102,8 @@ def _under_cpython(
     trace: Trace, index: int, instance: Instance
 ) -> tuple[SpecMachine | None, list[Snapshot | None]]:
     """The plain engine, with its form of the states before and after a step."""
-    from ...language.cpython.semantics import AliasedState, CPythonSemantics
+    from ...language.cpython.machine import AliasedState
+    from ...language.cpython.semantics import CPythonSemantics
 
     reference, step = instance.reference(), slice(max(index - 1, 0), index + 1)
     if trace.variables != tuple(one.name for one in instance.ir.variables):

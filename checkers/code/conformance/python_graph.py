@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from ....language.cpython.semantics import AliasedState
 from ....language.instance import Instance
 from ....language.outline import SpecOutline
 from ....language.values.core import State
@@ -72,6 +71,6 @@ def python_graph(
         np.array([actions.index(label.action) for _, label in steps], np.int64),
         None,  # type: ignore[arg-type]
         None,  # type: ignore[arg-type]
-        [AliasedState.of(machine, one) for one in numbers],
+        [machine.shown(state) for state in numbers],
         [label for _, label in steps],
     )

@@ -29,12 +29,13 @@ from ....language.cpython.declared_types import (
     DeclaredType,
     DeclaredUnion,
 )
-from ....language.cpython.machine import MachineStep, SpecMachine
+from ....language.cpython.machine import SpecMachine
 from ....language.cpython.rules import ActionRule
 from ....language.cpython.snapshots import Snapshot
 from ....language.cpython.views import plain_result
 from ....language.cpython_fallback import machine_of
 from ....language.declare.members import evaluated
+from ....language.machine import MachineStep
 from ....language.spec import Spec
 from ....language.values.core import Node
 from ....language.values.labels import Trap

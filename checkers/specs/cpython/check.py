@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import dataclasses
-import dis
 from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property
 from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
-from ....language.cpython.guards import is_switched_off
-from ....language.cpython.machine import SpecMachine
-from ....language.cpython.semantics import AliasedState
-from ....language.declare.processes import variables_of
+from ....language.machine import Machine, PropertyRule
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.omissions import Omission, OmissionKind
@@ -21,6 +18,7 @@ from ....traces.trace import Trace, TraceMeta, TrapStep
 from ...growing_parts import GrowingPart
 from ...result import (
     CONSTRAINED,
+    INTERRUPTED,
     NO_START,
     NOT_EXPANDED,
     PYTHON,
@@ -36,8 +34,7 @@ from ...result import (
     unreached,
 )
 from .. import growth
-from ..boundedness import unbounded
-from ..string_coverage import untried_by
+from ..unchecked import with_unchecked
 from . import cycles
 from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
 
@@ -49,15 +46,18 @@ _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
 _FOR_RUNS = 0.2  # of the time so far, for the runs that tell what is bounded
 _RARITY = 20  # A look for growth is followed by a search that takes so many times as long.
+_UNDER_VIEW = "a cycle of views need not be a run, so progress is not judged; use --no-view"
+_ONLY_ASSUMPTIONS = "every assumption is true, and there is no behaviour to search"
 
 
 def check(
-    machine: SpecMachine,
+    machine: Machine,
     meta: TraceMeta,
     properties: Sequence[str] | None,
     limits: PythonSearchLimits,
     *,
     deadlock: bool = False,
+    symmetry: bool = False,
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
     search: CPythonStateSearch | None = None,
@@ -68,20 +68,39 @@ def check(
     Raises UsageError for an unknown name, DeclarationError for a spec that has no meaning.
     """
     known = [*machine.rules.claims, *machine.rules.refinements]
+    unchecked = [claim.name for claim in machine.unchecked]
+    every = list(dict.fromkeys([*known, *unchecked]))
     for name in properties or ():
-        if name not in known:
-            there = ", ".join(known) or "none"
+        if name not in every:
+            there = ", ".join(every) or "none"
             raise UsageError(f"{meta.model} has no property {name!r} (properties: {there})")
     names = [name for name in known if properties is None or name in properties]
     kinds = [one.kind for one in machine.rules.claims.values() if one.name in names]
     graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
     limits = limits._replace(depth=limits.depth or DEEPEST)
-    search = search or CPythonStateSearch(machine, names, limits, deadlock=deadlock, graph=graph)
-    left = [name for name in known if name not in names]
+    if search is None:
+        reduction = machine.reduction(symmetry=symmetry)
+        search = CPythonStateSearch(
+            machine,
+            names,
+            limits,
+            deadlock=deadlock and machine.has_behaviour,
+            graph=graph and reduction is None,
+            reduction=reduction,
+        )
+    left = [name for name in every if properties is not None and name not in properties]
     under_way = _CPythonModelCheck(search, meta, names, left)
     search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered():
-        return under_way.result()
+        result = under_way.result()
+    if not machine.has_behaviour:
+        result = dataclasses.replace(
+            result,
+            properties={"assumptions": PropertyVerdict.HOLDS},
+            covered=_ONLY_ASSUMPTIONS,
+            omissions=(),
+        )
+    return with_unchecked(result, machine.unchecked, properties)
 
 
 class _CPythonModelCheck:
@@ -90,26 +109,33 @@ class _CPythonModelCheck:
     ) -> None:
         self._search, self._meta, self._left = search, meta, left
         self._machine = search.machine
-        names += [ASSERTIONS] * _asserts(self._machine) + ["deadlock"] * search.deadlock
+        if self._machine.has_assertions():
+            names.append(ASSERTIONS)
+        if search.deadlock:
+            names.append("deadlock")
         self._verdicts = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
         self._violations: list[Violation] = []
         self._open: dict[str, str] = {}
         self._empty: dict[str, str] = {}
         self._fair_runs: dict[str, bool] = {}
-        self._next_check = 3.0
+        self._next_check = 3.0 if self._machine.conventions.suggests_bounds else float("inf")
 
     def report(self, progress: Callable[[str], None], announce: Callable[[str], None]) -> None:
         """Show the figures so far and, once, the variables that keep growing."""
         search = self._search
         seconds = search.deadline.elapsed
         if seconds > self._next_check and search.expanded < len(search.states):
+            from ..boundedness import unbounded  # It brings the compiler along.
+
             found = unbounded(self._growing(), self._machine, Deadline(_FOR_RUNS * seconds))
             self._next_check = 2 * self._next_check + _RARITY * (search.deadline.elapsed - seconds)
             if found:
                 announce(growth.growth_note(growth.limits_of(found)))
                 self._next_check = float("inf")
-        rate = f"{len(search.states) / seconds:,.0f}/s"
-        progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate} under CPython")
+        rate = (
+            f"{len(search.states) / seconds:,.0f}/s under {self._machine.conventions.interpreter}"
+        )
+        progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate}")
 
     def result(self) -> CheckResult:
         """Search, judge, and sum up."""
@@ -122,9 +148,9 @@ class _CPythonModelCheck:
         self._verdicts |= dict.fromkeys(search.witnesses, PropertyVerdict.REACHED)
         if complete and search.generated:
             self._decide()
-            self._require_no_identities()
+            self._heed_objection()
         stop = "" if self._violations else reason
-        if not (stop or self._violations or search.generated):
+        if self._machine.has_behaviour and not (stop or self._violations or search.generated):
             stop = NO_START
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         runs = dict(self._witness_traces())
@@ -164,9 +190,8 @@ class _CPythonModelCheck:
         )
 
     def _switched_off(self) -> Iterator[str]:
-        parameters = self._machine.program.parameters
-        for name, rule in self._machine.rules.actions.items():
-            if not self._search.coverage[name] and is_switched_off(rule.function, parameters):
+        for name, steps in self._search.coverage.items():
+            if not steps and self._machine.is_switched_off(name):
                 yield name
 
     def _decide(self) -> None:
@@ -184,7 +209,7 @@ class _CPythonModelCheck:
                 self._violations.append(unreached(name, of_steps=kind.of_steps))
         for claim in (one for one in search.claims if one.kind not in (*_CLAIMS, *_WITNESSES)):
             try:
-                found = cycles.answer(search, claim)
+                found = self._answer(claim)
             except (LimitReached, MemoryError) as stop:
                 found = cycles.LivenessVerdict(open=reason_for(stop))
             if found.open:
@@ -198,13 +223,35 @@ class _CPythonModelCheck:
             elif not found.open:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
 
-    def _require_no_identities(self) -> None:
-        """A process means what its coroutine does, whose locals keep their identity at a point."""
-        if self._machine.objects.trials.identity_tests and variables_of(self._machine.program.spec):
+    def _answer(self, claim: PropertyRule) -> cycles.LivenessVerdict:
+        if self._search.reduction is None:
+            return cycles.answer(self._search, claim)
+        if self._machine.reduction(symmetry=False) is not None:
+            return cycles.LivenessVerdict(open=_UNDER_VIEW)
+        whole, stop = self._without_symmetry
+        if stop or whole.failures:
+            why = stop or "a step fails there: use --no-symmetry"
+            return cycles.LivenessVerdict(open=f"it needs a search without symmetry, and {why}")
+        found = cycles.answer(whole, claim)
+        return found._replace(finding=found.finding and whole.detached(found.finding))
+
+    @cached_property
+    def _without_symmetry(self) -> tuple[CPythonStateSearch, str]:
+        """A search for progress, since symmetry both hides and invents cycles, and its limit."""
+        whole = CPythonStateSearch(self._machine, (), self._search.limits, graph=True)
+        whole.deadline = self._search.deadline
+        whole.on_tick = self._search.on_tick
+        stop = whole.run()
+        if stop == INTERRUPTED:
+            raise KeyboardInterrupt
+        return whole, stop
+
+    def _heed_objection(self) -> None:
+        if objection := self._machine.objection():
             for name, verdict in self._verdicts.items():
                 if verdict is PropertyVerdict.HOLDS:
                     self._verdicts[name] = PropertyVerdict.INCONCLUSIVE
-                    self._open[name] = "a real coroutine may give another answer to an `is`"
+                    self._open[name] = objection
 
     def _add(self, finding: EvidenceRun, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
@@ -237,9 +284,9 @@ class _CPythonModelCheck:
 
     def _trace(self, path: PathToState, meta: TraceMeta, repeated: int | None = None) -> Trace:
         snapshots, labels = self._search.run_along(path)
-        states = tuple(AliasedState.of(self._machine, snapshot) for snapshot in snapshots)
+        states = tuple(map(self._machine.shown, snapshots))
         loop = None if repeated is None else len(labels) - repeated
-        return Trace(self._machine.program.names, states, tuple(labels), meta, loop)
+        return Trace(self._machine.variables, states, tuple(labels), meta, loop)
 
     def _covered(self, complete: bool) -> str:
         search = self._search
@@ -257,17 +304,22 @@ class _CPythonModelCheck:
             yield OmissionKind.CONSTRAINT.of()
         for beyond, steps in search.left_out.items():
             yield bound_felt(beyond or "a bound", steps)
-        yield from untried_by(self._machine)
+        yield from self._machine.omissions()
+        if search.reduction is not None:
+            yield from search.reduction.assumptions
         if not any(one.kind.of_runs for one in search.claims):
             yield OmissionKind.LIVENESS.of()
         yield from (OmissionKind.EMPTY_CLAIM.of(*one) for one in self._empty.items())
 
     def _growing(self) -> tuple[GrowingPart, ...]:
         search = self._search
+        if not self._machine.conventions.suggests_bounds:
+            return ()
         ends = list(accumulate(search.levels))
         if not growth.is_deep_enough(len(ends), len(search.states)):
             return ()
-        names, values = self._machine.program.names, self._machine.objects.state
+        names = self._machine.variables
+        values = self._machine.shown
 
         def sample(end: int) -> list[dict[str, object]]:
             """States up to an end: the first ones, which show the smallest sizes, and a spread."""
@@ -277,8 +329,3 @@ class _CPythonModelCheck:
 
         thirds = [sample(ends[len(ends) * part // 3 - 1]) for part in (1, 2, 3)]
         return growth.growing_parts(thirds, sample(ends[0]))
-
-
-def _asserts(machine: SpecMachine) -> bool:
-    """True if the code has an `assert` or a `raise`."""
-    return any(dis.opmap["RAISE_VARARGS"] in code.co_code[::2] for code in machine.reach.codes())

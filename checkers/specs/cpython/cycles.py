@@ -5,23 +5,20 @@ from __future__ import annotations
 import heapq
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
 from ....language.base.kinds import Kind, PropertyKind
-from ....language.cpython.rules import FairnessRule, Function, PropertyRule
-from ....language.cpython.snapshots import Snapshot
+from ....language.machine import MachineState, Predicate, PropertyRule
 from ....language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from .search import CPythonStateSearch, EvidenceRun, PathToState
+from .step_fairness import FairnessFailure, Obligation
 
-Obligation = tuple[FairnessRule, Hashable]
-"""One formula of weak or strong fairness."""
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
 
-_INSTEAD = "or write require(...) if the protocol itself stops there"
 _RAISE = "raise the bound, let the goal include reaching it"
 
 
@@ -50,10 +47,13 @@ def answer(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdict:
         return _LivenessCheck(search, claim).answer()
     except _ClaimRaised as failure:
         return LivenessVerdict(failure.args[0])
+    except FairnessFailure as failure:
+        path = PathToState(failure.state)
+        return LivenessVerdict(EvidenceRun(failure.name, "trap", path, failure.trap))
 
 
 def _where(
-    search: CPythonStateSearch, claim: PropertyRule, function: Function | None, case: Sequence[Any]
+    search: CPythonStateSearch, claim: PropertyRule, function: Predicate | None, case: Sequence[Any]
 ) -> set[int]:
     """The states in which a method of a claim is true."""
     found = set()
@@ -102,6 +102,9 @@ class _LivenessCheck:
         assert search.edges is not None
         self._search, self._claim, self._edges = search, claim, search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
+        self._names_actions = any(rule.actions for rule in self._fairness)
+        has_formulas = any(rule.formula for rule in self._fairness)
+        self._formulas = search.step_fairness if has_formulas else None
         self._obligations: dict[Label, frozenset[Obligation]] = {}
         self._settled = _where(search, claim, claim.once, ())
         self._enabled: list[frozenset[Obligation]] = []
@@ -125,6 +128,8 @@ class _LivenessCheck:
 
     def _met_by(self, *groups: Iterable[Label]) -> frozenset[Obligation]:
         found: frozenset[Obligation] = frozenset()
+        if not self._names_actions:
+            return found
         for label in (one for group in groups for one in group):
             if label not in self._obligations:
                 given, whole = dict(label.parameters), (label.action, label.parameters)
@@ -135,6 +140,21 @@ class _LivenessCheck:
                 )
             found = found | self._obligations[label] if found else self._obligations[label]
         return found
+
+    def _enabled_in(self, at: int) -> frozenset[Obligation]:
+        if self._formulas is None:
+            return self._enabled[at]
+        self._search.require_limits()
+        return self._enabled[at] | self._formulas.enabled(at)
+
+    def _met_on(self, steps: Sequence[tuple[int, int]]) -> frozenset[Obligation]:
+        """The obligations that some steps meet, each of which is a pair of states."""
+        met = frozenset[Obligation]().union(*(self._repeatable[at][to][1] for at, to in steps))
+        if self._formulas is not None:
+            for at, to in steps:
+                self._search.require_limits()
+                met = met.union(self._formulas.met(at, to, met))
+        return met
 
     def _is_budget(self, name: str) -> bool:
         """True if a `within` of an action only limits the environment, which need not act."""
@@ -169,15 +189,18 @@ class _LivenessCheck:
             if parts := [part for part in fair if part & unmet]:
                 return self._lasso(parts, unmet, parents)
             hidden = hidden or not bounds.isdisjoint(parents or ())
+        words = search.machine.conventions
+        instead = f"or write {words.guard} if the protocol itself stops there"
         if hidden or (waits and self._begins_in(search.unexpanded)):
-            about = "and the claim is about all that follows; use @eventually or @leads_to"
+            about = f"and the claim is about all that follows; use {words.waiting_claims}"
             why = f"while the claim is waiting; {_RAISE}" if waits else about
-            return LivenessVerdict(open=f"a bound cuts a run {why}, {_INSTEAD}")
+            return LivenessVerdict(open=f"a bound cuts a run {why}, {instead}")
         if claim.kind is PropertyKind.LEADS_TO and (place := self._wait_at_bound(asked)):
             unseen = "where the search cannot see how it ends"
-            return LivenessVerdict(open=f"a wait begins {place}, {unseen}; {_RAISE}, {_INSTEAD}")
+            return LivenessVerdict(open=f"a wait begins {place}, {unseen}; {_RAISE}, {instead}")
         if not (bounds or any(self._fair_parts(everything))):
             advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
+            advice = "weaken the fairness" if self._formulas else advice
             why = "the claim is empty: no run satisfies its assumptions"
             return LivenessVerdict(open=f"{why}; {advice}", fair_run=False)
         return LivenessVerdict(fair_run=True, remark="" if asked else NEVER_TRUE)
@@ -192,7 +215,7 @@ class _LivenessCheck:
         beyond = (one.target for state in cut for one in machine.steps(state, lifted=lifted))
         return "just beyond a `within`" if not asked and self._begins_in(beyond) else ""
 
-    def _begins_in(self, states: Iterable[Snapshot | Trap]) -> bool:
+    def _begins_in(self, states: Iterable[MachineState | Trap]) -> bool:
         """True if the claim would wait in one of some states that the search has not followed."""
         claim, is_true = self._claim, self._search.machine.is_true
         try:
@@ -226,17 +249,18 @@ class _LivenessCheck:
             inside = todo.pop()
             for part in _components(inside, self._repeatable.__getitem__):
                 self._search.require_limits()
-                steps = (step for at in part for step in self._repeatable[at].items())
-                met = (obligations for to, (_, obligations) in steps if to in part)
-                owed = self._owed(part, frozenset[Obligation]().union(*met))
+                if len(part) == 1 and self._formulas and self._formulas.forbids_stuttering(*part):
+                    continue
+                steps = [(at, to) for at in part for to in self._repeatable[at] if to in part]
+                owed = self._owed(part, self._met_on(steps))
                 if not owed:
                     yield part
                 elif all(fairness.strong for fairness, _ in owed):
-                    todo.append({at for at in part if owed.isdisjoint(self._enabled[at])})
+                    todo.append({at for at in part if owed.isdisjoint(self._enabled_in(at))})
 
     def _owed(self, visited: Iterable[int], done: frozenset[Obligation]) -> frozenset[Obligation]:
         """The obligations neglected by a run that repeats some states and the steps of `done`."""
-        due = [self._enabled[at] - done for at in visited]
+        due = [self._enabled_in(at) - done for at in visited]
         return due[0].intersection(*due) | {one for here in due for one in here if one[0].strong}
 
     def _lasso(
@@ -255,15 +279,14 @@ class _LivenessCheck:
         loop = [] if entry in unmet else self._round_trip(entry, part, lambda _, to: to in unmet)
         while True:
             visited = [entry, *(at for at, _ in loop)]
-            steps = (self._repeatable[at][to][1] for at, to in pairwise(visited))
-            owed = self._owed(visited, frozenset[Obligation]().union(*steps))
+            owed = self._owed(visited, self._met_on(list(pairwise(visited))))
             if not owed:
                 break
             obligation = min(owed, key=repr)
 
             def meets(at: int, to: int, obligation: Obligation = obligation) -> bool:
-                pauses = not obligation[0].strong and obligation not in self._enabled[to]
-                return pauses or obligation in self._repeatable[at][to][1]
+                pauses = not obligation[0].strong and obligation not in self._enabled_in(to)
+                return pauses or obligation in self._met_on([(at, to)])
 
             loop += self._round_trip(entry, part, meets)
         beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))

@@ -3,21 +3,29 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ....language.base.kinds import PropertyKind
-from ....language.cpython.abstraction import Image, RefinementTracker
-from ....language.cpython.machine import MachineStep, PrunedStep, SpecMachine
-from ....language.cpython.rules import PropertyRule
-from ....language.cpython.snapshots import NestingError, Snapshot
+from ....language.machine import (
+    Image,
+    Machine,
+    MachineState,
+    MachineStep,
+    NestingError,
+    Predicate,
+    PropertyRule,
+    PrunedStep,
+    Reduction,
+)
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Deadline, Limit, LimitReached
 from ....support.memory import free_memory
 from ....support.plurals import counted
 from ....support.system import peak_memory
 from ...result import INTERRUPTED
+from .step_fairness import StepFairness
 
 OUTSIDE = -1
 """The number of a state outside the constraint."""
@@ -27,6 +35,7 @@ NO_MEMORY = "the memory limit was reached"
 _WANTED = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _RESERVE = 128 << 20  # bytes that are left for the result
 _CHECK_EVERY = 0.2  # seconds between looks at the memory
+_MANY_STARTS = 10_000  # initial states between looks at the limits
 
 
 Images = tuple[Image, ...]
@@ -46,7 +55,7 @@ class PathToState(NamedTuple):
     """A run to a stored state, and steps beyond it. Without a state, they are all of it."""
 
     state: int | None
-    beyond: tuple[tuple[Label | None, Snapshot], ...] = ()
+    beyond: tuple[tuple[Label | None, MachineState], ...] = ()
 
 
 class EvidenceRun(NamedTuple):
@@ -73,25 +82,28 @@ class CPythonStateSearch:
     """A search, which `run` makes. It finishes the level on which it finds something.
 
     States are numbered as they are met, once for each image that runs to them have. `edges` are
-    kept only with `graph`.
+    kept only with `graph`. Under a `reduction`, the first state with a key stands for all.
     """
 
     def __init__(
         self,
-        machine: SpecMachine,
+        machine: Machine,
         names: Sequence[str],
         limits: PythonSearchLimits,
         *,
         deadlock: bool = False,
         graph: bool = False,
+        reduction: Reduction | None = None,
     ) -> None:
         self.machine, self.limits = machine, limits
         self.claims = [one for name, one in machine.rules.claims.items() if name in names]
         self.refinements = [name for name in machine.rules.refinements if name in names]
         self.deadlock = deadlock
-        self.states: list[Snapshot] = []
+        self.states: list[MachineState] = []
+        self.reduction = reduction
+        self.step_fairness = StepFairness(machine, self.states)
         self.initial: list[int] = []
-        self.unexpanded: list[Snapshot] = []
+        self.unexpanded: list[MachineState] = []
         """The initial states outside the constraint."""
         self.edges: list[OutgoingEdges] | None = [] if graph else None
         self.levels: list[int] = []
@@ -103,13 +115,14 @@ class CPythonStateSearch:
         self.witnesses: dict[str, EvidenceRun] = {}
         self.on_tick: Callable[[], None] = lambda: None
         self.deadline, self._next_check = Deadline(limits.seconds), Deadline(_CHECK_EVERY)
-        self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
+        self._numbers: dict[MachineState | tuple[MachineState, Images], int] = {}
+        self._representatives: dict[Hashable, int] = {}
         self._parents: list[int | None] = []
         self._labels: list[Label | None] = []
         self._of_states = self._of(PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
         self._of_steps = self._of(PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
         self._only_states = not (graph or self._of_steps or self.refinements)
-        self._abstractions = {name: RefinementTracker(machine, name) for name in self.refinements}
+        self._abstractions = {name: machine.tracker(name) for name in self.refinements}
         self._images: list[Images] = []
         self._free = free_memory()
 
@@ -156,18 +169,26 @@ class CPythonStateSearch:
 
     def _start(self) -> None:
         cuts: list[PrunedStep] = []
-        for one in self.machine.initial_states(cuts):
+        for state in self.machine.initial_states(cuts):
             self.generated += 1
-            if isinstance(one, Trap):
-                self._fail(EvidenceRun("", "trap", None, one))
+            if self.generated % _MANY_STARTS == 0:
+                self.require_limits()
+            if isinstance(state, Trap):
+                self._fail(EvidenceRun("", "trap", None, state))
                 continue
-            path = PathToState(None, ((None, one),))
-            images = self._mapped(None, one, path)
-            if ((one, images) if images else one) not in self._numbers:
-                number = self._store(one, images, path)
-                self.initial += [number] if number != OUTSIDE else []
-                self.unexpanded += [one] if number == OUTSIDE else []
-        self.left_out.update(one.beyond for one in cuts)
+            path = PathToState(None, ((None, state),))
+            images = self._mapped(None, state, path)
+            if ((state, images) if images else state) in self._numbers:
+                continue
+            number = self._store(state, images, path)
+            if number == OUTSIDE:
+                self.unexpanded.append(state)
+            elif number == len(self.initial):
+                self.initial.append(number)
+            for claim in self._of_steps:
+                if claim.initially is not None:
+                    self._judge(claim, [state], path, claim.initially)
+        self.left_out.update(cut.beyond for cut in cuts)
 
     def _expand(self, number: int) -> None:
         state, edges = self.states[number], OutgoingEdges()
@@ -186,6 +207,9 @@ class CPythonStateSearch:
             found = self._numbers.get((target, images) if images else target)
             if found is None:
                 found = self._store(target, images, path)
+            elif self.machine.action_constraint and found != OUTSIDE and not self._follows(path):
+                self.outside += 1
+                found = OUTSIDE
             for claim in self._of_steps:
                 self._judge(claim, [state, target], path)
             if self.edges is not None and found == OUTSIDE:
@@ -200,35 +224,70 @@ class CPythonStateSearch:
         if stuck and not (edges.cut and self.machine.steps(state, lifted=actions)):
             self._fail(EvidenceRun("deadlock", "deadlock", PathToState(number)))
 
-    def _store(self, state: Snapshot, images: Images, path: PathToState) -> int:
+    def _store(self, state: MachineState, images: Images, path: PathToState) -> int:
         """Judge a new state, and give it a number."""
+        number = len(self.states)
+        failure = None
+        is_followed = True
+        try:
+            if not self.machine.allowed(state):
+                number = OUTSIDE
+            elif self.machine.action_constraint and not self._follows(path):
+                number = OUTSIDE
+                is_followed = False  # Another step may still lead there.
+        except Trapped as trapped:
+            failure = EvidenceRun("the constraint", "trap", path, trapped.trap)
+            number = OUTSIDE
+        if self.reduction is not None and number != OUTSIDE:
+            try:
+                number = self._representatives.setdefault(self.reduction.key(state), number)
+            except Trapped as trapped:
+                failure = EvidenceRun("the view", "trap", path, trapped.trap)
+            if number < len(self.states):
+                return number
         for claim in self._of_states:
             self._judge(claim, [state], path)
-        try:
-            allowed = self.machine.allowed(state)
-        except Trapped as trapped:
-            self._fail(EvidenceRun("the constraint", "trap", path, trapped.trap))
-            allowed = False
-        number = len(self.states) if allowed else OUTSIDE
-        self._numbers[(state, images) if images else state] = number
-        self.outside += not allowed
-        if allowed:
+        if failure is not None:
+            self._fail(failure)
+        if is_followed:
+            self._numbers[(state, images) if images else state] = number
+        if number == OUTSIDE:
+            self.outside += 1
+        else:
             self._parents.append(path.state)
             self._labels.append(path.beyond[0][0])
             self._images.append(images)
             self.states.append(state)
         return number
 
-    def _judge(self, claim: PropertyRule, states: list[Snapshot], path: PathToState) -> None:
+    def _follows(self, path: PathToState) -> bool:
+        """False if the action constraint forbids the last step of a path."""
+        if path.state is None:
+            return True
+        states = self.states[path.state], path.beyond[0][1]
+        try:
+            return self.machine.is_true(self.machine.action_constraint, states)
+        except Trapped as trapped:
+            label = path.beyond[0][0]
+            self._fail(EvidenceRun("", "trap", PathToState(path.state), trapped.trap, label))
+            return False
+
+    def _judge(
+        self,
+        claim: PropertyRule,
+        states: list[MachineState],
+        path: PathToState,
+        part: Predicate | None = None,
+    ) -> None:
         wanted = claim.kind in _WANTED
         try:
-            if self.machine.is_true(claim.function, states) is wanted:
+            if self.machine.is_true(part or claim.function, states) is wanted:
                 found = self.witnesses if wanted else self.failures
                 found.setdefault(claim.name, EvidenceRun(claim.name, claim.kind.value, path))
         except Trapped as trapped:
             self._fail(EvidenceRun(claim.name, "trap", path, trapped.trap))
 
-    def _mapped(self, before: int | None, state: Snapshot, path: PathToState) -> Images:
+    def _mapped(self, before: int | None, state: MachineState, path: PathToState) -> Images:
         """Judge the refinements on a step, or in an initial state."""
         if before is not None and state == self.states[before]:
             return self._images[before]
@@ -236,7 +295,7 @@ class CPythonStateSearch:
         for at, (name, abstraction) in enumerate(self._abstractions.items()):
             earlier = None if before is None else self._images[before][at]
             try:
-                image = abstraction.after(earlier, state)
+                image = abstraction(earlier, state)
             except Trapped as trapped:
                 self._fail(EvidenceRun(name, "trap", path, trapped.trap))
                 image = frozenset()
@@ -247,10 +306,20 @@ class CPythonStateSearch:
         return tuple(found)
 
     def _fail(self, finding: EvidenceRun) -> None:
+        if finding.trap and self.failures and not self.machine.conventions.reports_later_errors:
+            return
         key = finding.name if finding.trap is None else f"{finding.name} {finding.trap.kind}"
         self.failures.setdefault(key, finding)
 
-    def run_along(self, path: PathToState) -> tuple[list[Snapshot], list[Label]]:
+    def detached(self, run: EvidenceRun) -> EvidenceRun:
+        """The same run, without the numbers that its states have in this search."""
+        if run.path is None or run.path.state is None:
+            return run
+        states, labels = self.run_along(run.path)
+        steps = tuple(zip([None, *labels], states, strict=True))
+        return run._replace(path=PathToState(None, steps))
+
+    def run_along(self, path: PathToState) -> tuple[list[MachineState], list[Label]]:
         """The states of a path, and the labels between them."""
         steps, at = list(reversed(path.beyond)), path.state
         while at is not None:

@@ -11,13 +11,14 @@ from typing import Any
 
 from ....language.base.kinds import PropertyKind
 from ....language.cpython.machine import SpecMachine
-from ....language.cpython.rules import Function, PropertyRule
+from ....language.cpython.rules import Function
 from ....language.cpython.runner import GlobalMutationError
 from ....language.cpython.snapshots import Snapshot
 from ....language.declare.members import DeclarationError
 from ....language.evaluation.evaluator import IREvaluator
 from ....language.instance import Instance
 from ....language.ir.nodes import Refinement
+from ....language.machine import PropertyRule
 from ....language.reference import same_failure
 from ....language.retries import AutoCapacityEvaluator
 from ....language.values.core import State

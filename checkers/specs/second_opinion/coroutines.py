@@ -20,11 +20,12 @@ from ....language.base.kinds import TrapKind
 from ....language.cpython.arguments import Binding
 from ....language.cpython.choices import ChoiceScript
 from ....language.cpython.failures import trap_of
-from ....language.cpython.machine import MachineStep, SpecMachine
+from ....language.cpython.machine import SpecMachine
 from ....language.cpython.rules import ActionRule
 from ....language.cpython.snapshots import Places, Snapshot, SnapshotReader
 from ....language.declare.declarations import StepContext, running
 from ....language.declare.processes import START, ProcessTable, expansion_of
+from ....language.machine import MachineStep
 from ....language.values.labels import Label, Trap
 from ....traces.formatting import show_briefly, step_text
 from ....traces.trace import Trace

@@ -21,6 +21,7 @@ def search_under_cpython(
     properties: Sequence[str] | None = None,
     limits: PythonSearchLimits = PythonSearchLimits(),  # noqa: B008 - a tuple
     deadlock: bool = False,
+    symmetry: bool = False,
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
     search: CPythonStateSearch | None = None,
@@ -39,6 +40,7 @@ def search_under_cpython(
             properties,
             limits,
             deadlock=deadlock,
+            symmetry=symmetry,
             progress=progress,
             announce=announce,
             search=search,

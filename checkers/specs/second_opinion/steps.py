@@ -8,8 +8,9 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ....language.base.kinds import Kind
-from ....language.cpython.machine import MachineStep, PrunedStep, SpecMachine
+from ....language.cpython.machine import SpecMachine
 from ....language.cpython.snapshots import FrozenObject, Snapshot
+from ....language.machine import MachineStep, PrunedStep
 from ....language.reference import same_failure
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap

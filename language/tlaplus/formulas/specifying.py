@@ -23,7 +23,7 @@ from ..evaluation.evaluator import Evaluator
 from .actions import actions_of
 from .naming import unique
 from .permutations import group_of
-from .refusals import refuse_effects
+from .primitives import refuse_effects
 from .rewriting import AND, applied, call_of, joined
 from .temporal import Conjunct, Form, conjuncts_of
 

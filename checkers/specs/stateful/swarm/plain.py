@@ -7,9 +7,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from .....language.base.kinds import PropertyKind
-from .....language.cpython.machine import MachineStep, PrunedStep, SpecMachine
-from .....language.cpython.snapshots import Snapshot
 from .....language.instance import Instance
+from .....language.machine import Machine, MachineState, MachineStep, PrunedStep
 from .....language.outline import SpecOutline
 from .....language.values.labels import Label, Trap
 from .....support.limits import Deadline, LimitReached
@@ -45,6 +44,7 @@ def swarm_under_cpython(
     machine = instance.ir.semantics.machine
     if properties is None:
         properties = [*machine.rules.claims, *machine.rules.refinements]
+        properties += [claim.name for claim in machine.unchecked]
     runs = _PlainRuns(machine, properties, budget, progress)
     result = search_under_cpython(instance, properties=properties, search=runs)
     if not result.violations and not result.has_no_start():
@@ -70,7 +70,7 @@ class _PlainRuns(CPythonStateSearch):
 
     def __init__(
         self,
-        machine: SpecMachine,
+        machine: Machine,
         names: Sequence[str],
         budget: SwarmLimits,
         progress: Callable[[str], None],
@@ -86,7 +86,8 @@ class _PlainRuns(CPythonStateSearch):
         self._omitted: dict[Omission, None] = {}
 
     def run(self) -> str:
-        self.on_tick = lambda: self._progress(f"{counted(self.steps, 'step')} under CPython")
+        interpreter = self.machine.conventions.interpreter
+        self.on_tick = lambda: self._progress(f"{counted(self.steps, 'step')} under {interpreter}")
         try:
             self._start()
             starts = list(self.states)
@@ -115,7 +116,7 @@ class _PlainRuns(CPythonStateSearch):
         if self.claims and len(self.witnesses) == len(self.claims) and not self.refinements:
             raise LimitReached(WITNESSES_REACHED)
 
-    def _walk(self, start: Snapshot) -> None:
+    def _walk(self, start: MachineState) -> None:
         kinds = [action.kind for action in self._actions]
         phase = draw_phase(kinds, self._chance)
         self._begin(start)
@@ -141,8 +142,8 @@ class _PlainRuns(CPythonStateSearch):
                 return self._chance.choice(steps)
         return None
 
-    def _begin(self, start: Snapshot) -> None:
-        self.witnesses = {name: self._detached(run) for name, run in self.witnesses.items()}
+    def _begin(self, start: MachineState) -> None:
+        self.witnesses = {name: self.detached(run) for name, run in self.witnesses.items()}
         for store in (self.states, self._numbers, self._parents, self._labels, self._images):
             store.clear()
         self._taken.clear()
@@ -168,17 +169,9 @@ class _PlainRuns(CPythonStateSearch):
         if finding.trap and finding.path and self._budget.goes_past(finding.trap):
             self._omitted[OmissionKind.PAST_ERROR.of(finding.trap.message)] = None
         else:
-            super()._fail(self._detached(finding))
+            super()._fail(self.detached(finding))
 
-    def _detached(self, run: EvidenceRun) -> EvidenceRun:
-        """The same run, without the numbers of states, which the next run uses again."""
-        if run.path is None or run.path.state is None:
-            return run
-        states, labels = self.run_along(run.path)
-        steps = tuple(zip([None, *labels], states, strict=True))
-        return run._replace(path=PathToState(None, steps))
-
-    def _shrink(self, start: Snapshot) -> None:
+    def _shrink(self, start: MachineState) -> None:
         best = self.failures
         left = _SHRINKING_STEPS
 

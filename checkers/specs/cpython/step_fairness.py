@@ -1,0 +1,62 @@
+"""Evaluates the fairness of formulas about steps, only where a claim of progress asks for it."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Sequence
+from functools import cache
+
+from ....language.machine import FairnessRule, Machine, MachineState
+from ....language.values.labels import Trap, Trapped
+
+Obligation = tuple[FairnessRule, Hashable]
+"""One formula of weak or strong fairness."""
+_Case = tuple[FairnessRule, int]
+
+
+class FairnessFailure(Exception):
+    """The fairness `name` cannot be evaluated in a state, or on a step from it."""
+
+    def __init__(self, name: str, state: int, trap: Trap) -> None:
+        self.name = name
+        self.state = state
+        self.trap = trap
+
+
+class StepFairness:
+    """The obligations of formulas in numbered states. Methods raise `FairnessFailure`."""
+
+    def __init__(self, machine: Machine, states: Sequence[MachineState]) -> None:
+        self._machine = machine
+        self._states = states
+        self._obligations = [
+            (rule, number)
+            for rule in machine.rules.fairness.values()
+            for number in range(len(rule.formula.cases) if rule.formula else 0)
+        ]
+        self._shared: dict[frozenset[_Case], frozenset[_Case]] = {}
+        self.enabled = cache(self._enabled)
+        self.forbids_stuttering = cache(self._forbids_stuttering)
+
+    def _forbids_stuttering(self, at: int) -> bool:
+        return any(self._each_enabled(at))
+
+    def _enabled(self, at: int) -> frozenset[_Case]:
+        found = frozenset(self._each_enabled(at))
+        return self._shared.setdefault(found, found)
+
+    def _each_enabled(self, at: int) -> Iterator[_Case]:
+        return (owed for owed in self._obligations if self._is_true(*owed, at, None))
+
+    def met(self, at: int, to: int, known: frozenset[Obligation]) -> list[Obligation]:
+        """The obligations that a step meets, other than those that are `known` to be met."""
+        return [owed for owed in self.enabled(at) - known if self._is_true(*owed, at, to)]
+
+    def _is_true(self, rule: FairnessRule, case: int, at: int, to: int | None) -> bool:
+        formula = rule.formula
+        assert formula is not None
+        predicate = formula.enabled if to is None else formula.taken
+        states = [self._states[at]] if to is None else [self._states[at], self._states[to]]
+        try:
+            return self._machine.is_true(predicate, states, formula.cases[case])
+        except Trapped as trapped:
+            raise FairnessFailure(rule.name, at, trapped.trap) from None

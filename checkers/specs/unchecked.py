@@ -1,0 +1,35 @@
+"""Makes a result say which formulas of its spec no engine can decide."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import replace
+from pathlib import Path
+
+from ...language.machine import UncheckedClaim
+from ...support.omissions import OmissionKind
+from ..result import CheckResult, PropertyVerdict, Verdict
+
+
+def with_unchecked(
+    result: CheckResult, unchecked: Iterable[UncheckedClaim], properties: Collection[str] | None
+) -> CheckResult:
+    """A result in which nothing holds that has such a formula, if it is among the `properties`."""
+    for name, reason, place in unchecked:
+        subject = f"{name} at {Path(place.file).name}:{place.line}"
+        omission = OmissionKind.UNCHECKED_FORMULA.of(subject, reason, place)
+        if omission in result.omissions or not (properties is None or name in properties):
+            continue
+        result = result.omitting(omission)
+        if result.properties.get(name) is not PropertyVerdict.VIOLATED:
+            verdicts = {**result.properties, name: PropertyVerdict.INCONCLUSIVE}
+            result = replace(result, properties=verdicts)
+        if result.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE) and name not in result.open_for:
+            reasons = filter(None, [result.reason, f"{subject} was not checked: {reason}"])
+            result = replace(
+                result,
+                verdict=Verdict.INCONCLUSIVE,
+                reason="; ".join(reasons),
+                open_for=(*result.open_for, name),
+            )
+    return result

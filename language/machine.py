@@ -1,0 +1,216 @@
+"""The protocol between the plain engine and a spec that it searches.
+
+A `Semantics` works on the values that traces show. A machine keeps states in its own form, which is
+quicker, and shows only those that a result needs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Container, Hashable, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import dataclass
+from typing import Any, NamedTuple, Protocol
+
+from ..support.omissions import Omission, SourceLine
+from .base.kinds import Kind, PropertyKind
+from .values.core import State, Value
+from .values.labels import Label, Trap
+
+MachineState = tuple[Any, ...]
+"""A state in the form of its machine. It is hashable."""
+Predicate = Callable[..., Any]
+"""A condition of a spec. Only `Machine.is_true` knows how to call it."""
+Image = frozenset[MachineState]
+"""The abstract states that a run may have led to. There are none if it does not refine the spec."""
+
+
+class NestingError(MemoryError):
+    """A chain of objects is longer than the stack has room for."""
+
+
+class MachineStep(NamedTuple):
+    """A step with its next state or trap."""
+
+    label: Label
+    target: MachineState | Trap
+
+
+class PrunedStep(NamedTuple):
+    """A step that ends at a `within`, the words of that bound, and the choices before it."""
+
+    label: Label
+    beyond: str
+    choices: tuple[Value, ...] = ()
+
+
+@dataclass(frozen=True, eq=False)
+class PropertyRule:
+    """A property. The fields are those of its decorator, with the names resolved.
+
+    `cases` are the values of the parameters of a claim of progress; `()` alone for other claims.
+    A claim about steps may also say what holds `initially`.
+    """
+
+    name: str
+    kind: PropertyKind
+    function: Predicate
+    cases: tuple[tuple[Any, ...], ...] = ((),)
+    by: tuple[str, ...] = ()
+    when: Predicate | None = None
+    once: Predicate | None = None
+    fairness: tuple[str, ...] = ()
+    faults_stop: bool = False
+    initially: Predicate | None = None
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class StepFormula:
+    """A condition on steps, and that on the states in which it is enabled, for each case."""
+
+    taken: Predicate
+    enabled: Predicate
+    cases: tuple[tuple[Any, ...], ...]
+
+
+@dataclass(frozen=True)
+class FairnessRule:
+    """A fairness of some actions, for each value of `per`; with None, for each single step.
+
+    With a `formula`, it is about the steps that satisfy it, whatever their labels.
+    """
+
+    name: str
+    strong: bool
+    actions: tuple[str, ...]
+    per: tuple[str, ...] | None
+    formula: StepFormula | None = None
+
+
+class UncheckedClaim(NamedTuple):
+    """A part of the property `name` that no engine can decide."""
+
+    name: str
+    reason: str
+    place: SourceLine
+
+
+class Reduction(NamedTuple):
+    """The author's word that states with the same `key` are alike. The key may raise `Trapped`."""
+
+    key: Callable[[MachineState], Hashable]
+    assumptions: tuple[Omission, ...]
+
+
+class Conventions(NamedTuple):
+    """The words and rules that differ between the languages of specs.
+
+    With `suggests_bounds`, a search that does not end proposes guards, which are in Python.
+    With `reports_later_errors`, an error counts even if it is found after a violation.
+    """
+
+    interpreter: str
+    guard: str
+    waiting_claims: str
+    suggests_bounds: bool
+    reports_later_errors: bool
+
+
+class MachineAction(Protocol):
+    """An action of a machine."""
+
+    @property
+    def kind(self) -> Kind:
+        """The kind of its steps."""
+
+
+class Rules(Protocol):
+    """The parts of a spec, by their names."""
+
+    @property
+    def actions(self) -> Mapping[str, MachineAction]:
+        """The actions."""
+
+    @property
+    def claims(self) -> Mapping[str, PropertyRule]:
+        """The properties."""
+
+    @property
+    def fairness(self) -> Mapping[str, FairnessRule]:
+        """The fairness that claims of progress may assume."""
+
+    @property
+    def refinements(self) -> Collection[str]:
+        """The refinements that need `Machine.tracker`."""
+
+
+class Machine(Protocol):
+    """A spec as a transition system. Its steps and predicates are used within `entered`.
+
+    A step that fails the `action_constraint` is judged, but not followed. `by_identity` has the
+    parameters of actions that their labels do not identify. Unless a spec `has_behaviour`, it only
+    makes assumptions, which were checked when it was read.
+    """
+
+    conventions: Conventions
+    action_constraint: Predicate | None
+    unchecked: Sequence[UncheckedClaim]
+    by_identity: set[tuple[str, str]]
+    has_behaviour: bool
+
+    @property
+    def rules(self) -> Rules:
+        """The parts of the spec."""
+
+    @property
+    def variables(self) -> tuple[str, ...]:
+        """The names of the variables."""
+
+    def entered(self) -> AbstractContextManager[None]:
+        """The context of a search."""
+
+    def initial_states(self, cuts: list[PrunedStep] | None = None) -> Iterable[MachineState | Trap]:
+        """The initial states, with duplicates."""
+
+    def steps(
+        self,
+        state: MachineState,
+        rules: Iterable[Any] | None = None,
+        cuts: list[PrunedStep] | None = None,
+        lifted: Container[str] = (),
+    ) -> list[MachineStep]:
+        """The steps of some actions, or all. In the `lifted` ones, `within` does nothing."""
+
+    def labelled(self, state: MachineState, label: Label) -> list[MachineStep]:
+        """The steps with the action and the arguments of a label."""
+
+    def allowed(self, state: MachineState) -> bool:
+        """The state constraint. Raises `Trapped`."""
+
+    def is_true(
+        self,
+        function: Predicate | None,
+        states: Sequence[MachineState],
+        arguments: Sequence[Any] = (),
+    ) -> bool:
+        """The truth of a predicate on one state or two; True without one. Raises `Trapped`."""
+
+    def tracker(self, refinement: str) -> Callable[[Image | None, MachineState], Image]:
+        """A function from the image of a run and its next state to the next image."""
+
+    def reduction(self, *, symmetry: bool) -> Reduction | None:
+        """The view of the spec and, if that is asked for, the symmetry that it declares."""
+
+    def shown(self, state: MachineState) -> State:
+        """A state in the form of the spec's `Semantics`."""
+
+    def has_assertions(self) -> bool:
+        """True if the spec has an assertion."""
+
+    def is_switched_off(self, action: str) -> bool:
+        """True if the parameters of the spec disable an action."""
+
+    def omissions(self) -> Iterable[Omission]:
+        """The things that the machine has left out so far."""
+
+    def objection(self) -> str:
+        """The reason, if there is one, why a property that holds here may fail in the spec."""

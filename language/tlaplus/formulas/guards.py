@@ -1,0 +1,50 @@
+"""Recognises the actions that the constants of a configuration disable."""
+
+from __future__ import annotations
+
+from ..core import terms
+from ..core.terms import Binder, Builtin, Term
+from ..core.uses import Uses, UseTable
+from ..core.values import FALSE, TRUE, Value
+from ..evaluation.errors import EvaluationError
+from ..evaluation.evaluator import Evaluator
+
+
+def is_switched_off(action: Term, evaluator: Evaluator) -> bool:
+    """True if each way through an action meets a constant that is FALSE, or an empty one."""
+    uses = UseTable()
+
+    def value_of(term: Term | None, scopes: tuple[terms.Let, ...]) -> Value:
+        if term is None or uses.of(term) != Uses():
+            return None
+        for scope in reversed(scopes):
+            term = terms.Let(scope.definitions, term, scope.span)
+        try:
+            return evaluator.constant(term, limit=1)
+        except EvaluationError:
+            return None
+
+    def is_false(term: Term, scopes: tuple[terms.Let, ...]) -> bool:
+        if value_of(term, scopes) is FALSE:
+            return True
+        match term:
+            case Builtin("/\\"):
+                return any(is_false(part, scopes) for part in term.arguments)
+            case Builtin("\\/"):
+                return all(is_false(part, scopes) for part in term.arguments)
+            case terms.Binding(Binder.EXISTS):
+                domains = (value_of(bound.domain, scopes) for bound in term.bounds)
+                return frozenset() in domains or is_false(term.body, scopes)
+            case terms.Case(((condition, result),), other) if other:
+                truth = value_of(condition, scopes)
+                arms = {TRUE: [result], FALSE: [other]}.get(truth, [result, other])
+                return all(is_false(arm, scopes) for arm in arms)
+            case terms.Let():
+                return is_false(term.body, (*scopes, term))
+            case terms.Labelled():
+                return is_false(term.body, scopes)
+            case terms.Call(definition) if not definition.is_recursive:
+                return is_false(definition.body, scopes)
+        return False
+
+    return is_false(action, ())

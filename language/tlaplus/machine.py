@@ -1,0 +1,228 @@
+"""A module as a `Machine`, over the evaluator's own states."""
+
+from __future__ import annotations
+
+import contextlib
+import gc
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import cache, lru_cache, partial
+from typing import NamedTuple, NoReturn
+
+from ...support.omissions import Omission, OmissionKind, SourceLine
+from ..base.kinds import Kind, SourceSpan
+from ..machine import (
+    Conventions,
+    FairnessRule,
+    MachineStep,
+    Predicate,
+    PropertyRule,
+    PrunedStep,
+    Reduction,
+    StepFormula,
+    UncheckedClaim,
+)
+from ..values.labels import Label, Trap, Trapped
+from .core.specification import Action, Claim, Fairness, Specification
+from .core.terms import Builtin, Definition, Name, Term
+from .core.values import State, Value
+from .evaluation.errors import EvaluationError
+from .evaluation.evaluator import Evaluator
+from .formulas.guards import is_switched_off
+from .formulas.primitives import primitives_in
+from .public import ModuleState, PublicForm, trap_of
+from .symmetry import Orbits
+
+_REMEMBERED_LABELS = 1 << 14  # of each action
+_ALLOCATIONS = 200_000  # between garbage collections, which would scan the stored states in vain
+
+
+class _Action(NamedTuple):
+    kind: Kind
+    steps: Callable[[State], list[tuple[tuple[Value, ...], State]]]
+    label: Callable[[tuple[Value, ...]], Label]
+
+
+class _Rules(NamedTuple):
+    actions: Mapping[str, _Action]
+    claims: Mapping[str, PropertyRule]
+    fairness: Mapping[str, FairnessRule]
+    refinements: tuple[str, ...] = ()
+
+
+class ModuleMachine:
+    """See `Machine`."""
+
+    conventions = Conventions(
+        interpreter="the evaluator",
+        guard="a guard in the action",
+        waiting_claims="<>P or P ~> Q",
+        suggests_bounds=False,
+        reports_later_errors=False,  # TLC stops at a violation of TypeOK, before its consequences.
+    )
+
+    def __init__(
+        self, specification: Specification, evaluator: Evaluator, form: PublicForm
+    ) -> None:
+        self._specification = specification
+        self._evaluator = evaluator
+        self._form = form
+        self._constraint = self._optional(specification.constraint)
+        self.action_constraint = self._optional(specification.action_constraint)
+        self.variables = tuple(variable.name for variable in specification.module.variables)
+        self.has_behaviour = specification.init is not None
+        self.by_identity: set[tuple[str, str]] = set()
+        self.unchecked: Sequence[UncheckedClaim] = [
+            UncheckedClaim(formula.source, formula.reason, _line_of(formula.span))
+            for formula in specification.unchecked
+        ]
+        self.rules = _Rules(
+            {action.name: self._action(action) for action in specification.actions},
+            {claim.name: self._claim(claim) for claim in specification.claims},
+            {fairness.name: self._fairness(fairness) for fairness in specification.fairness},
+        )
+
+    def _predicate(self, term: Term, names: tuple[Name, ...] = ()) -> Predicate:
+        """A function that gives the code of a term. Most checks never need that of fairness."""
+        return cache(partial(self._evaluator.predicate, term, names))
+
+    def _optional(self, term: Term | None, names: tuple[Name, ...] = ()) -> Predicate | None:
+        return None if term is None else self._predicate(term, names)
+
+    def _action(self, action: Action) -> _Action:
+        label = lru_cache(_REMEMBERED_LABELS)(partial(self._form.label, action))
+        return _Action(label(()).kind, self._evaluator.steps(action.body), label)
+
+    def _claim(self, claim: Claim) -> PropertyRule:
+        assumed = self._specification.fairness if claim.kind.of_runs else ()
+        return PropertyRule(
+            claim.name,
+            claim.kind,
+            self._predicate(claim.predicate, claim.cases.names),
+            cases=claim.cases.values,
+            when=self._optional(claim.when, claim.cases.names),
+            fairness=tuple(fairness.name for fairness in assumed),
+            initially=self._optional(claim.initially),
+        )
+
+    def _fairness(self, fairness: Fairness) -> FairnessRule:
+        names = fairness.cases.names
+        formula = StepFormula(
+            taken=self._predicate(fairness.step, names),
+            enabled=self._predicate(Builtin("ENABLED", (fairness.step,), fairness.span), names),
+            cases=fairness.cases.values,
+        )
+        return FairnessRule(fairness.name, fairness.is_strong, (), (), formula)
+
+    @contextlib.contextmanager
+    def entered(self) -> Iterator[None]:
+        """See `Machine`."""
+        thresholds = gc.get_threshold()
+        gc.set_threshold(_ALLOCATIONS)
+        try:
+            yield
+        finally:
+            gc.set_threshold(*thresholds)
+
+    def initial_states(self, cuts: list[PrunedStep] | None = None) -> Iterator[State | Trap]:
+        """See `Machine`."""
+        if self._specification.init is None:
+            return
+        try:
+            yield from self._evaluator.initial_states(self._specification.init)
+        except EvaluationError as error:
+            yield trap_of(error)
+
+    def steps(
+        self,
+        state: State,
+        rules: Iterable[_Action] | None = None,
+        cuts: list[PrunedStep] | None = None,
+        lifted: Container[str] = (),
+    ) -> list[MachineStep]:
+        """See `Machine`."""
+        found = []
+        for _, steps, label in self.rules.actions.values() if rules is None else rules:
+            try:
+                for arguments, after in steps(state):
+                    found.append(MachineStep(label(arguments), after))
+            except EvaluationError as error:
+                found.append(MachineStep(label(error.arguments or ()), trap_of(error)))
+        return found
+
+    def labelled(self, state: State, label: Label) -> list[MachineStep]:
+        """See `Machine`."""
+        action = self.rules.actions.get(label.action)
+        steps = self.steps(state, [action] if action else [])
+        return [step for step in steps if step.label.parameters == label.parameters]
+
+    def allowed(self, state: State) -> bool:
+        """See `Machine`."""
+        return self.is_true(self._constraint, [state])
+
+    def is_true(
+        self, function: Predicate | None, states: Sequence[State], arguments: Sequence[Value] = ()
+    ) -> bool:
+        """See `Machine`."""
+        if function is None:
+            return True
+        after = states[1] if len(states) > 1 else None
+        try:
+            return bool(function()(states[0], after, *arguments))
+        except EvaluationError as error:
+            raise Trapped(trap_of(error)) from None
+
+    def tracker(self, refinement: str) -> NoReturn:
+        """Raise KeyError: the refinements of a module are claims about steps."""
+        raise KeyError(refinement)
+
+    def reduction(self, *, symmetry: bool) -> Reduction | None:
+        """See `Machine`."""
+        specification = self._specification
+        module = specification.module
+        assumptions: list[Omission] = []
+        orbits = None
+        if symmetry and specification.symmetry:
+            orbits = Orbits(specification.symmetry)
+            assumptions += _naming(OmissionKind.TRUSTED_SYMMETRY, module.symmetry)
+        if specification.view is None:
+            return Reduction(orbits.key, tuple(assumptions)) if orbits else None
+        view = self._evaluator.function(specification.view)
+
+        def key(state: State) -> Hashable:
+            try:
+                seen: Hashable = view(state, None)
+            except EvaluationError as error:
+                raise Trapped(trap_of(error)) from None
+            return orbits.key(seen) if orbits else seen
+
+        return Reduction(key, (*assumptions, *_naming(OmissionKind.TRUSTED_VIEW, module.view)))
+
+    def shown(self, state: State) -> ModuleState:
+        """See `Machine`."""
+        return self._form.state(state)
+
+    def has_assertions(self) -> bool:
+        """See `Machine`."""
+        bodies = (action.body for action in self._specification.actions)
+        return any(use.name == "Assert" for use, _ in primitives_in(bodies))
+
+    def is_switched_off(self, action: str) -> bool:
+        """See `Machine`."""
+        (body,) = (own.body for own in self._specification.actions if own.name == action)
+        return is_switched_off(body, self._evaluator)
+
+    def omissions(self) -> list[Omission]:
+        """See `Machine`."""
+        return _naming(OmissionKind.UNUSED_ALIAS, self._specification.module.alias)
+
+    def objection(self) -> str:
+        """See `Machine`."""
+        return ""
+
+
+def _line_of(span: SourceSpan) -> SourceLine:
+    return SourceLine(span.file, span.line)
+
+
+def _naming(kind: OmissionKind, definition: Definition | None) -> list[Omission]:
+    return [kind.of(definition.name, place=_line_of(definition.span))] if definition else []

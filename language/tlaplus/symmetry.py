@@ -1,0 +1,58 @@
+"""Gives the same key to all values that a group of permutations maps to each other."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping, Sequence
+
+from .core.values import Function, ModelValue, Value
+
+_CONTAINERS = frozenset({frozenset, tuple, Function})
+
+
+class _Images(dict[Value, int]):
+    """The number of each value's image under one permutation. The image itself is never built."""
+
+    def __init__(
+        self, permutation: Mapping[ModelValue, ModelValue], numbers: dict[Hashable, int]
+    ) -> None:
+        self._permutation = permutation
+        self._numbers = numbers
+
+    def __missing__(self, value: Value) -> int:
+        kind = type(value)
+        of = self.__getitem__
+        image: Hashable
+        if kind is Function:
+            image = frozenset(zip(map(of, value), map(of, value.values()), strict=True))
+        elif kind in _CONTAINERS:
+            image = kind(map(of, value))
+        else:
+            image = self._permutation.get(value, value)
+        number = self[value] = self._numbers.setdefault(image, len(self._numbers))
+        return number
+
+
+class Orbits:
+    """The orbits of a group, which is given without its identity."""
+
+    def __init__(self, group: Sequence[Mapping[ModelValue, ModelValue]]) -> None:
+        numbers: dict[Hashable, int] = {}
+        self._images = [_Images(permutation, numbers) for permutation in ({}, *group)]
+
+    def key(self, value: Value) -> Hashable:
+        """The least image of a value, as numbers.
+
+        The small parts of a tuple go first, so that few permutations are left for the large ones.
+        """
+        if type(value) is not tuple:
+            return min(images[value] for images in self._images)
+        sizes = [len(part) if type(part) in _CONTAINERS else 0 for part in value]
+        left = self._images
+        for at in sorted(range(len(value)), key=sizes.__getitem__):
+            part = value[at]
+            numbers = [images[part] for images in left]
+            least = min(numbers)
+            left = [images for images, number in zip(left, numbers, strict=True) if number == least]
+            if len(left) == 1:
+                break
+        return tuple(map(left[0].__getitem__, value))
