@@ -32,16 +32,27 @@ from ..support.errors import UsageError
 from .measure import StateCounts, timed
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
+RECOMMENDED_COLLECTOR = "-XX:+UseParallelGC"  # TLC warns of any other
 _GRACE = 300  # seconds in which TLC has to start, and to end when it is told to
 
 
-def tlc_command() -> list[str] | None:
+def tlc_command(collector: str = "-XX:+UseSerialGC") -> list[str] | None:
     """The command that runs TLC; None where there is none."""
     given = os.environ.get("QUORATE_TLC", "")
     if given.endswith(".jar"):
-        return ["java", "-XX:+UseSerialGC", "-cp", str(Path(given).resolve()), "tlc2.TLC"]
+        return ["java", collector, "-cp", str(Path(given).resolve()), "tlc2.TLC"]
     found = shutil.which(given or "tlc")
     return None if found is None else [found]
+
+
+def java_options(folder: Path) -> str:
+    """Prepare a folder as the home of one run, in which TLC sends no usage statistics.
+
+    It is also the folder for temporary files, where TLC unpacks its standard modules.
+    """
+    (folder / ".tlaplus").mkdir(exist_ok=True)
+    (folder / ".tlaplus" / "esc.txt").write_text("NO_STATISTICS\n", encoding="utf-8")
+    return f"-Duser.home={folder} -Djava.io.tmpdir={folder}"
 
 
 class TlcTimeoutError(UsageError):
@@ -59,8 +70,7 @@ def _output(
         # TLC before version 1.7.0 knows the option alone, and not what the configuration says.
         settings = re.sub(r"(?m)^CHECK_DEADLOCK .*\n", "", configuration)
         (folder / f"{module.name}.cfg").write_text(settings, encoding="utf-8")
-        # It unpacks its standard modules into the folder for temporary files: each run has its own.
-        environment = os.environ | {"JAVA_TOOL_OPTIONS": f"-Djava.io.tmpdir={folder} {java}"}
+        environment = os.environ | {"JAVA_TOOL_OPTIONS": f"{java_options(folder)} {java}"}
         words = [*command, "-deadlock", "-nowarning", "-metadir", str(folder / "states")]
         try:
             ran = subprocess.run(

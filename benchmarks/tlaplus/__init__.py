@@ -1,0 +1,1 @@
+"""Quorate beside TLC, on a folder of TLA+ modules that others have written."""

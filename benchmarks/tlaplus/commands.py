@@ -1,0 +1,161 @@
+"""Runs TLC or `quorate check` on a model as a whole command, and measures it."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import psutil
+
+from ...language.base.kinds import PropertyKind
+from ...support.limits import Deadline
+from ...support.programs import SupervisedProcess, scratch_folder
+from ...support.results import Status
+from ..measure import ElapsedTime, timed
+from ..tlc import java_options
+from .models import Answer, Model, Outcome
+
+_SAMPLE_SECONDS = 0.5
+_TLC_OUTCOMES = {
+    r"No error has been found": Outcome.SUCCESS,
+    r"Error: Assumption .* is false": Outcome.ASSUMPTION,
+    r"Error: Deadlock reached": Outcome.DEADLOCK,
+    r"Error: Temporal propert.* violated": Outcome.LIVENESS,
+    r"Error: (Invariant|Action property|Property) .* is violated": Outcome.SAFETY,
+    r"The first argument of Assert evaluated to FALSE": Outcome.SAFETY,
+    r"Computing initial states|Evaluating assumption": Outcome.ERROR,
+}
+_VIOLATIONS = {
+    "assumption": Outcome.ASSUMPTION,
+    "deadlock": Outcome.DEADLOCK,
+    "bounds": Outcome.ERROR,
+    **{kind.value: Outcome.LIVENESS for kind in PropertyKind if kind.of_runs},
+}
+
+
+@dataclass(frozen=True)
+class Run:
+    """A measured command. `engine` is Quorate's engine, or TLC's version."""
+
+    answer: Answer
+    time: ElapsedTime
+    peak_bytes: int
+    engine: str = ""
+    not_compiled: str = ""
+
+    @property
+    def is_compiled(self) -> bool:
+        """True if native code has searched."""
+        return self.engine == "explore"
+
+
+def _memory_below(supervisor: int) -> int:
+    """The resident bytes of a program and its children. On Linux, a shared page counts once."""
+    total = 0
+    for process in psutil.Process(supervisor).children(recursive=True):
+        with suppress(psutil.Error):
+            memory = process.memory_full_info()
+            total += getattr(memory, "pss", memory.rss)
+    return total
+
+
+def _watched(
+    words: Sequence[str], folder: Path, variables: Mapping[str, str], seconds: float
+) -> tuple[int | None, str, int]:
+    """The status, output and peak memory of a command. The status is None after `seconds`."""
+    deadline = Deadline(seconds)
+    peak = 0
+    with SupervisedProcess(
+        words,
+        cwd=folder,
+        env={**os.environ, **variables},
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        errors="replace",
+    ) as program:
+        while not deadline.is_over:
+            try:
+                output, _ = program.communicate(timeout=_SAMPLE_SECONDS)
+            except subprocess.TimeoutExpired:
+                peak = max(peak, _memory_below(program.pid))
+            else:
+                return program.returncode, output, peak
+    return None, "", peak
+
+
+def for_any_tlc(cfg: str) -> tuple[str, list[str]]:
+    """A configuration without the statements that TLC 2.15 lacks, and options in their place."""
+    strings_and_comments = r'("(?:\\.|[^"\\])*")|\\\*[^\n]*|\(\*.*?\*\)'
+    cfg = re.sub(strings_and_comments, r"\1 ", cfg, flags=re.DOTALL)
+    options = ["-deadlock"] if re.search(r"\bCHECK_DEADLOCK\s+FALSE", cfg) else []
+    return re.sub(r"\b(CHECK_DEADLOCK|ALIAS)\s+\w+", "", cfg), options
+
+
+def answer_of_tlc(output: str) -> Answer:
+    """The answer in TLC's output."""
+    outcomes = (outcome for text, outcome in _TLC_OUTCOMES.items() if re.search(text, output))
+    states = re.search(r"\n\d+ states generated, (\d+) distinct states found", output)
+    reason = " ".join(output.partition("Error: ")[2].split()[:50])
+    return Answer(next(outcomes, Outcome.REFUSED), int(states[1]) if states else None, reason)
+
+
+def run_tlc(model: Model, command: Sequence[str], workers: int, seconds: float) -> Run:
+    """Run TLC in a copy of the model's folder, since it writes files there."""
+    with scratch_folder() as scratch:
+        folder = scratch / "model"
+        shutil.copytree(model.module.parent, folder)
+        folder.chmod(0o700)
+        cfg, options = for_any_tlc(model.cfg.read_text(encoding="utf-8"))
+        (folder / "Adapted.cfg").write_text(cfg, encoding="utf-8")
+        options += ["-workers", str(workers), "-lncheck", "final", "-config", "Adapted.cfg"]
+        words = [*command, *options, model.module.name]
+        variables = {"JAVA_TOOL_OPTIONS": java_options(scratch)}
+        (status, output, peak), time = timed(lambda: _watched(words, folder, variables, seconds))
+    version = re.search(r"TLC2 Version (.*)", output)
+    answer = Answer(Outcome.TIMEOUT) if status is None else answer_of_tlc(output)
+    return Run(answer, time, peak, version[1] if version else "")
+
+
+def answer_of_quorate(result: Mapping[str, Any]) -> Answer:
+    """The answer in the JSON of a check."""
+    states = result["distinct_states"]
+    if result["violations"]:
+        first = result["violations"][0]
+        return Answer(_VIOLATIONS.get(first["kind"], Outcome.SAFETY), states, first["message"])
+    outcome = Outcome.SUCCESS if result["verdict"] == "holds" else Outcome.INCONCLUSIVE
+    return Answer(outcome, states, result["reason"] or "")
+
+
+def run_quorate(model: Model, options: Sequence[str], cache: Path, seconds: float) -> Run:
+    """Run `quorate check`, with the default second opinion unless the options name another."""
+    with scratch_folder() as folder:
+        report = folder / "result.json"
+        words = [str(Path(sys.executable).with_name("quorate")), "check", str(model.module)]
+        words += ["--cfg", str(model.cfg), "--json", str(report), *options]
+        variables = {
+            "QUORATE_CACHE": str(cache),
+            "QUORATE_CONFIRM": "",
+            "PYTHONDONTWRITEBYTECODE": "",
+        }
+        (status, output, peak), time = timed(lambda: _watched(words, folder, variables, seconds))
+        text = report.read_text(encoding="utf-8") if report.exists() else ""
+    if status is None:
+        return Run(Answer(Outcome.TIMEOUT), time, peak)
+    if not text:
+        lines = output.strip().splitlines()
+        if status == Status.USAGE:
+            return Run(Answer(Outcome.REFUSED, reason=" ".join(lines[:2])), time, peak)
+        return Run(Answer(Outcome.CRASHED, reason=" ".join(lines[-4:])), time, peak)
+    result = json.loads(text)
+    peak = max(peak, result["peak_memory_bytes"] or 0)  # A sample can miss the peak.
+    return Run(answer_of_quorate(result), time, peak, result["engine"], result["not_compiled"])

@@ -1,0 +1,97 @@
+"""Finds the models in a folder, with the results that the manifests of tlaplus/Examples record."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from enum import StrEnum
+from pathlib import Path
+
+
+class Outcome(StrEnum):
+    """The end of a check. The first five have the words of the manifests."""
+
+    SUCCESS = "success"
+    ASSUMPTION = "assumption failure"
+    DEADLOCK = "deadlock failure"
+    SAFETY = "safety failure"
+    LIVENESS = "liveness failure"
+    ERROR = "evaluation error"
+    INCONCLUSIVE = "inconclusive"
+    REFUSED = "refused"
+    CRASHED = "crashed"
+    TIMEOUT = "out of time"
+
+
+@dataclass(frozen=True)
+class Answer:
+    """The outcome of a check, and its distinct states if they are known."""
+
+    outcome: Outcome
+    states: int | None = None
+    reason: str = ""
+
+    def __str__(self) -> str:
+        return self.outcome if self.states is None else f"{self.outcome}, {self.states:,} states"
+
+
+@dataclass(frozen=True)
+class Model:
+    """A module with one configuration."""
+
+    name: str
+    module: Path
+    cfg: Path
+    recorded: Answer | None = None
+
+
+def _listed(manifest: Path) -> Iterator[Model]:
+    """The exhaustive models of a manifest, whose paths begin two folders above its own."""
+    root = manifest.parents[2]
+    for module in json.loads(manifest.read_text(encoding="utf-8"))["modules"]:
+        for entry in module["models"]:
+            if entry["mode"] != "exhaustive search":
+                continue
+            recorded = None
+            if entry["result"] != "unknown":
+                recorded = Answer(Outcome(entry["result"]), entry.get("distinctStates"))
+            name = entry["path"].partition("/")[2].removesuffix(".cfg")
+            yield Model(name, root / module["path"], root / entry["path"], recorded)
+
+
+def _paired(folder: Path) -> Iterator[Model]:
+    """Each configuration, with the module beside it whose name is the longest prefix of its own."""
+    for cfg in sorted(folder.rglob("*.cfg")):
+        modules = [path for path in cfg.parent.glob("*.tla") if cfg.stem.startswith(path.stem)]
+        name = str(cfg.relative_to(folder).with_suffix(""))
+        if modules:
+            yield Model(name, max(modules, key=lambda path: len(path.stem)), cfg)
+        else:
+            print(f"{name} is left out: its name begins with that of no module beside it")
+
+
+def add_selection(parser: argparse.ArgumentParser) -> None:
+    """Declare the arguments that `selected` reads."""
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("--only", metavar="REGEX", default="", help="names to take")
+    parser.add_argument("--skip", metavar="REGEX", help="names to leave out")
+    parser.add_argument("--most", type=int, help="take those that record at most so many states")
+
+
+def selected(given: argparse.Namespace) -> list[Model]:
+    """The models that a command line asks for."""
+    folder = given.folder.resolve()
+    models = [model for path in sorted(folder.rglob("manifest.json")) for model in _listed(path)]
+
+    def is_wanted(model: Model) -> bool:
+        if given.skip and re.search(given.skip, model.name):
+            return False
+        states = model.recorded.states if model.recorded else None
+        if given.most is not None and (states is None or states > given.most):
+            return False
+        return re.search(given.only, model.name) is not None
+
+    return list(filter(is_wanted, models or _paired(folder)))
