@@ -356,6 +356,11 @@ class OmissionKind(BaseKind):
     # Of logs and histories
     UNUSED_ORDER = _DOUBT, "orders in the log that were not used: {}", "choose one with --order"
     UNLOGGED_STATE = _DOUBT, "variables that the log never shows: {}", "log them with the events"
+    UNVERIFIED_ADDITION = (
+        _DOUBT,
+        "these events add what their step needs to find there, so that was not verified: {}",
+        'log it with "includes"',
+    )
     CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
     LONG_LOG = _DOUBT, "only the first {} and were validated", "raise --max-memory, or run shorter"
     CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"

@@ -43,6 +43,7 @@ from ....support.memory import free_memory, without_collector
 from ....support.suggestions import suggestion
 from ....traces.itf.values import fail
 from ....traces.trace import Setting, TraceError
+from .actors import Actor, NodeDomains
 from .patterns import (
     ExactPattern,
     FieldsPattern,
@@ -53,6 +54,7 @@ from .patterns import (
     counted_from_zero,
     hides_adds,
 )
+from .untyped import JsonPattern, OwnEntry, has_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """Steps of the network, which no node could log."""
@@ -73,6 +75,20 @@ class CandidateAction:
 
     action: Action
     parameters: tuple[Pattern | None, ...]
+    actor: Actor | None = None
+    """The event's node, if no type says which parameter that is."""
+    message: Pattern | None = None
+    """The event's message, likewise."""
+
+    def admits(self, binding: tuple[Value, ...]) -> bool:
+        """True if the log allows these values of the parameters. Raises TraceError."""
+        pairs = list(zip(binding, self.parameters, strict=True))
+        if not all(told is None or told.admits(value) for value, told in pairs):
+            return False
+        if self.message is not None and not any(map(self.message.admits, binding)):
+            return False
+        logged = ((value, told is not None) for value, told in pairs)
+        return self.actor is None or self.actor.takes(logged)
 
     @cached_property
     def is_whole(self) -> bool:
@@ -132,9 +148,18 @@ class LogEvent:
 
     def shows(self, state: tuple[Value, ...]) -> bool:
         """True if the event only reports state, adds nothing, and matches this state."""
-        if self.candidates or any(one.elements for _, one in self.added):
+        if self.candidates or self.untyped_additions or any(one.elements for _, one in self.added):
             return False
         return self.admits(state)
+
+    @cached_property
+    def untyped_additions(self) -> tuple[tuple[LoggedValue, JsonPattern], ...]:
+        """The same as `added`, in a spec without types."""
+        return tuple(
+            (told, told.pattern)
+            for told in self.told
+            if isinstance(told.pattern, JsonPattern) and has_adds(told.pattern.item)
+        )
 
     @cached_property
     def added(self) -> tuple[tuple[LoggedValue, SubsetPattern], ...]:
@@ -192,7 +217,7 @@ def read_events(
         objects = list(objects)  # they may be read again
 
     def read() -> tuple[LogEvent, ...]:
-        reader = _EventReader(instance, log_map)
+        reader = (_EventReader if instance.compiled else _UntypedEventReader)(instance, log_map)
         return tuple(one for number, line in objects for one in reader.read((name, number), line))
 
     return with_capacity(instance, read)
@@ -290,11 +315,7 @@ class _EventReader:
             if len(records) != 1:
                 raise TraceError(f"{where}, message: {action.name} has no message")
             given = {**given, records[0]: item["message"]}
-        names = [one.name for one in action.parameters]
-        for name in given:
-            if name not in names:
-                allowed = ", ".join(names) or "none"
-                raise TraceError(f"{where}: {action.name} has no parameter {name} ({allowed})")
+        _require_parameters(action, given, where)
         told = [
             self._values.read(given[one.name], one.type, f"{where}, {one.name}")
             if one.name in given
@@ -338,19 +359,58 @@ class _EventReader:
                 if name not in self._variables:
                     allowed = ", ".join(self._variables)
                     raise TraceError(f"{where}, {group}: no variable {name} (variables: {allowed})")
-                position, kind = self._variables[name]
-                key = self._own(kind, node) if group == "state" else None
-                if key is not None:
-                    kind = _entry_type(kind)
-                pattern = self._values.read(value, kind, f"{where}, {name}")
-                told = LoggedValue(name, position, () if key is None else (key,), pattern)
-                yield from (told,) if isinstance(pattern, ExactPattern) else _by_key(told, where)
+                yield from self._logged(name, value, node if group == "state" else "", where)
+
+    def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:
+        """The logged value of a variable, or of the node's entry in it."""
+        position, kind = self._variables[name]
+        key = self._own(kind, node)
+        if key is not None:
+            kind = _entry_type(kind)
+        pattern = self._values.read(item, kind, f"{where}, {name}")
+        told = LoggedValue(name, position, () if key is None else (key,), pattern)
+        yield from (told,) if isinstance(pattern, ExactPattern) else _by_key(told, where)
 
     def _own(self, kind: Type, node: str) -> Value | None:
         """The key of the node's own value, where a variable has one for each node."""
         if isinstance(kind, MapType | DictType) and isinstance(kind.key, NodeType):
             return self._values.names(kind.key).get(node)
         return None
+
+
+class _UntypedEventReader(_EventReader):
+    """Reads lines for a spec that is not compiled. Values stay JSON until they meet a state."""
+
+    @cached_property
+    def _domains(self) -> NodeDomains:
+        return NodeDomains(self._instance)
+
+    def _candidate(self, action: Action, item: Line, where: str) -> CandidateAction:
+        given = _object(item, "parameters", where)
+        _require_parameters(action, given, where)
+        if "message" in item and not action.parameters:
+            raise TraceError(f"{where}, message: {action.name} has no message")
+        names = (parameter.name for parameter in action.parameters)
+        return CandidateAction(
+            action,
+            tuple(JsonPattern(given[name]) if name in given else None for name in names),
+            actor=self._domains.actor(item["node"], where) if item.get("node") else None,
+            message=JsonPattern(item["message"]) if "message" in item else None,
+        )
+
+    def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:
+        if node and self._domains.has_entry(name, node):
+            item = OwnEntry({node: item})
+        position, _ = self._variables[name]
+        yield LoggedValue(name, position, (), JsonPattern(item))
+
+
+def _require_parameters(action: Action, given: Iterable[str], where: str) -> None:
+    names = [parameter.name for parameter in action.parameters]
+    for name in given:
+        if name not in names:
+            allowed = ", ".join(names) or "none"
+            raise TraceError(f"{where}: {action.name} has no parameter {name} ({allowed})")
 
 
 def _entry_type(kind: Type) -> Type:

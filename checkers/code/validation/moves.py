@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 
@@ -11,7 +11,7 @@ from ....language.ir.capacity import is_open
 from ....language.ir.nodes import TrapKind
 from ....language.ir.types import cardinality
 from ....language.values.core import FrozenBag, State, Value
-from ....language.values.labels import Trap
+from ....language.values.labels import Label, Trap
 from ....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from ....support.plurals import counted
 from .log import CandidateAction, LogEvent, LoggedValue
@@ -75,6 +75,8 @@ class LogStepper:
     trail: list[LogMatchPoint] = field(default_factory=list)
     possible: States = ()
     effort: int = 0
+    unverified: set[str] = field(default_factory=set)
+    """The events that may not have added what they are logged to have added."""
     _window: float = 0
     _held_back: bool = False
     _cut_short: str = ""
@@ -193,6 +195,10 @@ class LogStepper:
             self._listed[id(candidate)] = candidate, first
         yield from first
         yield from found
+
+    def other_steps(self, state: State, candidate: CandidateAction) -> Sequence[Label] | None:
+        """The enabled steps of an action, if only they can explain why it has no `bindings`."""
+        return None
 
     def _bound(
         self, candidate: CandidateAction, bound: dict[str, Value], variables: dict[str, Value]

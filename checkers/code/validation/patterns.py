@@ -42,6 +42,7 @@ from ....language.values.universe import Universe
 from ....traces.itf.values import Json, fail, integer, pairs, scalar, without_payload
 from ....traces.trace import TraceError
 from .persistent import LargeBag, record, settled
+from .untyped import JsonPattern
 
 
 @dataclass(frozen=True)
@@ -150,6 +151,7 @@ Pattern = (
     | SubsetPattern
     | OneOfPattern
     | NotNonePattern
+    | JsonPattern
 )
 
 

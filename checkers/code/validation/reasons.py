@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
@@ -12,7 +12,7 @@ from ....language.values.labels import Label, Trap
 from ....support.plurals import counted
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.differences import differences
-from ....traces.formatting import show, show_briefly
+from ....traces.formatting import show, show_briefly, step_text
 from .log import CandidateAction, LogEvent, LoggedValue
 from .patterns import (
     ExactPattern,
@@ -25,6 +25,7 @@ from .patterns import (
 )
 from .persistent import plain
 from .search import LogMatchSearch
+from .untyped import JsonPattern
 
 STATES = 8
 """Possible states that are asked for reasons, at most."""
@@ -95,14 +96,19 @@ def _in_state(
         name = candidate.action.name
         bindings = list(islice(search.bindings(state, candidate), BINDINGS))
         if not bindings:
-            yield name, EventMismatch(name, differences=(_nothing(candidate),))
+            yield name, _without_binding(candidate, search.other_steps(state, candidate))
         for binding in bindings:
             yield name, _of_step(search, state, event, candidate, binding)
 
 
-def _nothing(candidate: CandidateAction) -> str:
-    names = ", ".join(one.name for one in candidate.action.parameters)
-    return f"no {names} that the log allows is possible"
+def _without_binding(candidate: CandidateAction, others: Sequence[Label] | None) -> EventMismatch:
+    action = candidate.action.name
+    if others is None:
+        names = ", ".join(parameter.name for parameter in candidate.action.parameters)
+        return EventMismatch(action, differences=(f"no {names} that the log allows is possible",))
+    if not others:
+        return EventMismatch(f"{action} is not enabled")
+    return EventMismatch(f"{action} is enabled only as {short(', '.join(map(step_text, others)))}")
 
 
 def _of_step(
@@ -134,7 +140,7 @@ def _of_step(
 def _not_added(event: LogEvent) -> tuple[str, ...]:
     """Describe elements logged as added that were present, but which the step did not add."""
     return tuple(
-        f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in event.added
+        f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in (*event.added, *event.untyped_additions)
     )
 
 
@@ -172,6 +178,8 @@ def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
             last = f", the last {show_briefly(plain(new[-1]))}" if new else ""
             size = counted(len(new), "element")
             yield f"{name}: {size}{last} in the spec; {told_text(told)} in the log"
+        case JsonPattern():
+            yield f"{name}: {short(show(new))} in the spec, {told_text(told)} in the log"
         case _:
             yield f"{name}: {show_briefly(plain(new))} in the spec, {told_text(told)} in the log"
 
@@ -197,6 +205,8 @@ def told_text(told: Pattern) -> str:
             return " or ".join(map(told_text, patterns))
         case NotNonePattern(inner):
             return told_text(inner)
+        case JsonPattern():
+            return short(str(told))
 
 
 def shown_state(names: Iterable[str], state: State) -> dict[str, str]:

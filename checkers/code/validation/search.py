@@ -71,12 +71,20 @@ class LogMatchSearch(LogStepper):
         actions, universe = self.steps.actions, self.steps.universe
         return EventIndependence(self.runs, actions, universe, self.growing, self.unlogged)
 
+    def may_be_first(self, event: LogEvent, cut: Cut) -> bool:
+        """See `EventIndependence`."""
+        return self.independence.may_be_first(event, cut)
+
+    def symmetry(self) -> NodeSymmetry:
+        """The nodes that the spec treats alike."""
+        return NodeSymmetry(self.steps.ir, self.steps.universe)
+
     def _in_depth(self) -> LogEvent | None:
         """Search depth-first, from the earliest position whose states are all known."""
         self._afresh()
         if self.runs.order is not EventOrder.LOG:
             self.trail = [self._start()]
-        depth = DepthFirstLogSearch(self, NodeSymmetry(self.steps.ir, self.steps.universe))
+        depth = DepthFirstLogSearch(self, self.symmetry())
         try:
             if depth.run():
                 return None
@@ -189,7 +197,7 @@ class LogMatchSearch(LogStepper):
         found = []
         possible = self.closure((state,), self.unlogged)
         for event, behind in near:
-            is_free = self.independence.may_be_first(event, cut)
+            is_free = self.may_be_first(event, cut)
             after = self.after((state,) if is_free else possible, event)
             if after and is_free:
                 return [(behind, after)]

@@ -22,6 +22,7 @@ from ....support.limits import Deadline, LimitReached
 from ....support.omissions import Omission, OmissionKind, as_limits
 from ....support.results import Status, VerdictEnum
 from ...specs.assertions import require_start
+from .interpreted import InterpretedActions, InterpretedSearch
 from .log import UNLOGGED, CandidateAction, LogEvent, is_declared
 from .moves import ValidationLimits
 from .order import EventOrder, PerNodeEvents, chosen, unused
@@ -69,13 +70,18 @@ class Validation:
     unused: tuple[EventOrder, ...] = ()
     """The orders, besides `order`, for which the log has data."""
     is_chosen: bool = False  # the order, by the user
+    unverified: tuple[str, ...] = ()
+    """The events that may not have added what they are logged to have added."""
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The data that the verdict is without. More variables could only refute more logs."""
         orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
         orders = [replace(one, is_doubt=not self.is_chosen) for one in orders]
-        hidden = OmissionKind.UNLOGGED_STATE.each(self.untold)
+        hidden = [
+ *OmissionKind.UNLOGGED_STATE.each(self.untold),
+ *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
+]
         return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
 
 
@@ -102,11 +108,14 @@ def validate(
     for event in events:
         parts.setdefault(event.run, []).append(event)
     used, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
+    unverified: set[str] = set()
     for part in parts.values():
         found = _validate_run(instance, part, log_map, PerNodeEvents(part, used), limits, deadline)
         passed += found.passed
+        unverified.update(found.unverified)
         if found.verdict is not Verdict.VALID:
             break
+    found = replace(found, unverified=tuple(sorted(unverified)))
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 
@@ -150,6 +159,7 @@ def _validate_run(
         () if stuck is None else _reasons(search, states, stuck),
         limit,
         unused(events, runs.order),
+        unverified=tuple(sorted(search.unverified)),
     )
 
 
@@ -187,7 +197,28 @@ def _searched(
 
     `growing`: sets that keep what could be taken out of them, each with its room.
     """
-    wanted, ir = _unlogged(instance, log_map), keeping(instance.ir, growing)
+    search = _search_of(instance, log_map, runs, limits, growing, deadline)
+    try:
+        return search, search.run(), ""
+    except LimitReached as reached:
+        return search, None, str(reached)
+
+
+def _search_of(
+    instance: Instance,
+    log_map: LogMap,
+    runs: PerNodeEvents,
+    limits: ValidationLimits,
+    growing: Mapping[str, float],
+    deadline: Deadline,
+) -> LogMatchSearch:
+    wanted = _unlogged(instance, log_map)
+    if not instance.compiled:
+        hidden = tuple(CandidateAction(x, (None,) * len(x.parameters)) for x in wanted)
+        return InterpretedSearch(
+            InterpretedActions(instance), runs, hidden, limits, deadline=deadline
+        )
+    ir = keeping(instance.ir, growing)
     tried = tuple(action for action in wanted if not needless(action, growing))
     candidates = tuple(one for action in tried for one in _spelled(action, instance.universe))
     full: tuple[tuple[int, float], ...] = ()
@@ -195,11 +226,7 @@ def _searched(
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
     steps = CompiledActions(ir, instance.universe, expansion_of(instance.spec or object).unwinding)
-    search = LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
-    try:
-        return search, search.run(), ""
-    except LimitReached as reached:
-        return search, None, str(reached)
+    return LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
 
 
 def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:

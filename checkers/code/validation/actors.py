@@ -1,0 +1,77 @@
+"""Finds what the `node` of an event stands for, in a spec without types."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+from ....language.instance import Instance
+from ....language.values.core import Node, Value
+from ....language.values.labels import Trap
+from ....language.values.tla import TlaSequence
+from ....support.suggestions import suggestion
+from ....traces.display.glossary import RECEIVERS
+from ....traces.formatting import record_fields
+from ....traces.plain_values import as_mapping
+from ....traces.trace import TraceError
+from .untyped import keys_named
+
+_RECEIVERS = (*RECEIVERS, "mdest")
+
+
+@dataclass(frozen=True)
+class Actor:
+    """The node of an event at the place `where`, and the `peers` that could stand in its place."""
+
+    name: str
+    peers: frozenset[Value]
+    where: str
+
+    def takes(self, arguments: Iterable[tuple[Value, bool]]) -> bool:
+        """True if the first peer among a step's arguments is this node. Raises TraceError.
+
+        Each argument comes with True if it is logged. A message stands for its receiver.
+        """
+        for position, (argument, is_logged) in enumerate(arguments):
+            node = _receiver(argument)
+            if node in self.peers and not (position and isinstance(node, int)):
+                return is_logged and node is argument or _names(self.name, [node])
+            if not (self.peers or is_logged) and isinstance(node, Node) and node.sort.size:
+                hint = suggestion(self.name, [node.name]) or f"the step has {node.name}"
+                raise TraceError(f"{self.where}: no node {self.name!r}; {hint}")
+        return True
+
+
+class NodeDomains:
+    """The sets of nodes of a spec: those that it declares, and the domains of its variables."""
+
+    def __init__(self, instance: Instance) -> None:
+        starts = (x for x in instance.evaluator().initial_states() if not isinstance(x, Trap))
+        values = zip(instance.ir.variables, next(starts, ()), strict=False)
+        self._of_variable = {
+            variable.name: frozenset(as_mapping(value))
+            for variable, value in values
+            if isinstance(value, Mapping | TlaSequence)
+        }
+        self._declared = [frozenset(nodes) for nodes in instance.universe.nodes.values()]
+        self._peers: dict[str, frozenset[Value]] = {}
+
+    def actor(self, name: str, where: str) -> Actor:
+        """The node with a name."""
+        if name not in self._peers:
+            domains = (*self._declared, *self._of_variable.values())
+            self._peers[name] = frozenset().union(*(x for x in domains if _names(name, x)))
+        return Actor(name, self._peers[name], where)
+
+    def has_entry(self, variable: str, name: str) -> bool:
+        """True if a variable has a value for a node from the start."""
+        return _names(name, self._of_variable.get(variable, ()))
+
+
+def _names(name: str, nodes: Iterable[Value]) -> bool:
+    return bool(list(keys_named(nodes, name)))
+
+
+def _receiver(argument: Value) -> Value:
+    fields = argument if isinstance(argument, Mapping) else dict(record_fields(argument))
+    return next((fields[name] for name in _RECEIVERS if name in fields), argument)

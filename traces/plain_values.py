@@ -1,0 +1,240 @@
+"""Reads the plain Python or JSON values of code as values of TLA+.
+
+A list may be a set or a sequence, and a string may be a model value. No type says which, so the
+spec's value decides. docs/tla-code.md has the table.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from typing import Any
+
+from ..language.values.core import Node, Value
+from ..language.values.tla import (
+    TlaFunction,
+    TlaRecord,
+    TlaSequence,
+    TlaSet,
+    TlaString,
+    TlaValue,
+    tla_function,
+)
+from .formatting import is_record, record_fields
+from .partial_states import IGNORE, AnyOf
+
+Pairs = list[tuple[Any, Any]]
+
+_ABSENT = re.compile(r"(?i:nil|none|null|nothing)|defaultInitValue|No[A-Z]\w*")
+"""The names for which None stands. Other model values, such as `Leader`, must be told apart."""
+
+
+class ForeignValue:
+    """A value of the code that is not known to be any one value of TLA+. It equals no other."""
+
+    def __init__(self, item: object) -> None:
+        self._text = repr(item)
+
+    def __repr__(self) -> str:
+        return self._text
+
+
+def stands_for(item: Any, value: Value) -> bool:
+    """True if something that code shows is a way to write a value, in the parts that it shows."""
+    if item is value or item is IGNORE:
+        return True
+    if isinstance(item, AnyOf):
+        return any(stands_for(option, value) for option in item.values)
+    if isinstance(value, int | str | Node):
+        return _is_scalar(item, value)
+    if isinstance(value, TlaSet):
+        elements = elements_of(item)
+        return elements is not None and cover_each_other(elements, value, stands_for)
+    if (pairs := entries_of(item, value)) is None:
+        return False
+    ours = as_mapping(value)
+    found = set()
+    for key, part in pairs:
+        if (own := key_in(ours, key)) is not None and stands_for(part, ours[own]):
+            found.add(own)
+        elif part is not IGNORE:
+            return False
+    return len(found) == len(ours)
+
+
+def _is_scalar(item: Any, value: int | str | Node) -> bool:
+    if isinstance(value, bool) or isinstance(item, bool):
+        return item is value
+    if isinstance(value, int):
+        if isinstance(item, Enum):
+            return _is_scalar(item.value, value)
+        return bool(item == (value if isinstance(item, int | float) else {"#bigint": str(value)}))
+    name = value.name if isinstance(value, Node) else value
+    if isinstance(item, TlaValue):
+        return bool(item == value)
+    if isinstance(item, Enum):
+        return _is_scalar(item.value, value) or _folded(item.name or "") == _folded(name)
+    if item is None:
+        return _ABSENT.fullmatch(name) is not None
+    return isinstance(item, str) and item == name
+
+
+def _folded(name: str) -> str:
+    return name.replace("_", "").casefold()
+
+
+def cover_each_other(
+    items: Sequence[Any], values: Collection[Value], fits: Callable[[Any, Value], bool]
+) -> bool:
+    """True if each item fits a value, and each value has an item of its own."""
+    if len(items) < len(values):
+        return False
+    owners: dict[int, Value] = {}
+
+    def assign(value: Value, tried: set[int]) -> bool:
+        for at in sorted(range(len(items)), key=owners.__contains__):  # free ones first
+            if at not in tried and fits(items[at], value):
+                tried.add(at)
+                if at not in owners or assign(owners[at], tried):
+                    owners[at] = value
+                    return True
+        return False
+
+    listed = list(values)
+    if not all(assign(value, set()) for value in listed):
+        return False
+    repeated = (item for at, item in enumerate(items) if at not in owners)
+    return all(any(fits(item, value) for value in listed) for item in repeated)
+
+
+def untagged(item: Any, tag: str) -> Any:
+    """The contents of a form of ITF, such as `{"#set": [...]}`; any other item as it is."""
+    return item[tag] if type(item) is dict and item.keys() == {tag} else item
+
+
+def elements_of(item: Any) -> list[Any] | None:
+    """The elements of something that may stand for a set. Only a list can hold dicts."""
+    item = untagged(item, "#set")
+    return list(item) if isinstance(item, list | deque | AbstractSet) else None
+
+
+def entries_of(item: Any, function: Value) -> Pairs | None:
+    """The arguments and results of something that may stand for a function like this one."""
+    if (pairs := untagged(item, "#map")) is not item:
+        is_whole = isinstance(pairs, list) and all(map(_is_pair, pairs))
+        return [(key, part) for key, part in pairs] if is_whole else None
+    item = untagged(item, "#tup")
+    if isinstance(item, Mapping):
+        return list(item.items())
+    if is_record(item) and not (isinstance(item, tuple) and isinstance(function, tuple)):
+        return [(_field_name(name, function), part) for name, part in record_fields(item)]
+    if isinstance(item, list | tuple | deque):
+        is_from_zero = isinstance(function, Mapping) and 0 in function
+        return list(enumerate(item, 0 if is_from_zero and not isinstance(item, TlaValue) else 1))
+    return None
+
+
+def _is_pair(item: object) -> bool:
+    return isinstance(item, list | tuple) and len(item) == 2
+
+
+def _field_name(name: str, record: Value) -> str:
+    """The spec's spelling of a class's field, as `from` for `from_` or `prevTerm`."""
+    if not isinstance(record, TlaRecord) or name in record:
+        return name
+    return next((field for field in record if _folded(field) == _folded(name)), name)
+
+
+def as_mapping(function: Value) -> Mapping[Value, Value]:
+    """A function by its arguments. Those of a sequence begin at 1."""
+    return dict(enumerate(function, 1) if isinstance(function, tuple) else function.items())
+
+
+def key_in(function: Mapping[Value, Value], key: Any) -> Value | None:
+    """The argument of a function for which a key stands. JSON writes every key as a string."""
+    if isinstance(key, str) and key in function:
+        return key
+    if type(key) is int and key > 1 and key in function:  # 0 and 1 would also find Booleans.
+        return key
+    for own in function:
+        is_spelled = type(key) is str and isinstance(own, int) and key == str(own).lower()
+        if is_spelled or stands_for(key, own):
+            return own
+    return None
+
+
+def in_form_of(value: Value, item: Any) -> Value:
+    """The value that code shows in place of the spec's, which also gives the hidden parts."""
+    if value is not None and stands_for(item, value):
+        return value
+    return _converted(item, value)
+
+
+def _converted(item: Any, like: Value) -> Value:
+    """The value of an item, which is of the kind of `like` if it can be."""
+    if isinstance(item, TlaValue) or type(item) in (bool, int):
+        return item
+    if isinstance(item, Enum):
+        return ForeignValue(item)
+    if isinstance(item, str):
+        return TlaString(item) if isinstance(like, str) else item
+    elements = elements_of(item)
+    if elements is not None and (isinstance(like, TlaSet) or not isinstance(item, list | deque)):
+        ours = list(like) if isinstance(like, TlaSet) else []
+        found = [_as_element(element, ours) for element in elements]
+        return TlaSet(found) if _can_sort(found) else frozenset(found)
+    is_function = isinstance(like, TlaSequence | TlaFunction)
+    pairs = entries_of(item, like)
+    if pairs is None or (elements is not None and not is_function):
+        return ForeignValue(item)
+    results = as_mapping(like) if is_function else {}
+    some_key, some_result = next(iter(results.items()), (None, None))
+    entries: Pairs = []
+    for key, part in pairs:
+        if (own := key_in(results, key)) is not None:
+            own = TlaString(own) if isinstance(own, str) else own
+            entries.append((own, in_form_of(results[own], part)))
+        elif part is not IGNORE:
+            if type(some_key) is int and type(key) is str and key.removeprefix("-").isdecimal():
+                key = int(key)
+            entries.append((_converted(key, some_key), _converted(part, some_result)))
+    return tla_function(entries)
+
+
+def _as_element(item: Any, ours: Sequence[Value]) -> Value:
+    for element in ours:
+        if stands_for(item, element):
+            return element
+    return _converted(item, ours[0] if ours else None)
+
+
+def _can_sort(value: Any) -> bool:
+    """False if a value has a foreign part, which has no place in the order of values."""
+    if isinstance(value, Mapping):
+        return _can_sort(list(value.items()))
+    if isinstance(value, list | tuple | frozenset):
+        return all(map(_can_sort, value))
+    return not isinstance(value, ForeignValue)
+
+
+def plain(value: Value) -> Any:
+    """Convert a value of a TLA+ module to data for your code, which `json.dumps` can write.
+
+    A model value becomes its name, a set or a sequence a list, and a record or a function a dict.
+    A function whose arguments are collections becomes `{"#map": [[argument, result], ...]}`.
+    """
+    match value:
+        case Node():
+            return value.name
+        case str():
+            return str(value)
+        case frozenset() | tuple():
+            return [plain(element) for element in value]
+        case Mapping() if all(isinstance(key, int | str | Node) for key in value):
+            return {plain(key): plain(part) for key, part in value.items()}
+        case Mapping():
+            return {"#map": [[plain(key), plain(part)] for key, part in value.items()]}
+    return value
