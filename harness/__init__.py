@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 from .. import moved  # noqa: F401 - keeps old import paths working
 from ..traces import Label, Setting
 from ..traces.partial_states import IGNORE, Named, any_of
+from ..traces.plain_values import plain
 from .adapter import Adapter, Control, NondeterministicStep, Session, StepRefused
 from .host import Host
 from .log_map import LogMap
@@ -28,6 +29,7 @@ __all__ = [
     "StepRefused",
     "any_of",
     "check_adapter",
+    "plain",
     "postgres_url",
     "redis_url",
 ]

@@ -14,7 +14,7 @@ from functools import partial
 from typing import TypeVar
 
 from ..language.instance import Instance
-from ..language.ir.nodes import Kind
+from ..language.ir.nodes import Kind, PropertyKind
 from ..language.retries import with_capacity
 from ..language.semantics import Semantics
 from ..language.values.core import State
@@ -49,6 +49,7 @@ STUCK = ("always_possible", "deadlock", *OF_RUNS)
 """Kinds of claim that are violated by a dead end or a loop."""
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
+_OF_PROPERTIES = tuple(kind.value for kind in PropertyKind)
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
@@ -181,7 +182,17 @@ def _combined(whole: ReplayResult, findings: dict[str, FlawFinding | None]) -> R
     return omitting(cleared, list(unseen))
 
 
+def lacks(design: Instance, trace: Trace) -> bool:
+    """True if a design lacks a step of a trace, or its violation."""
+    if _on(design, partial(retaken, trace)).states != trace.states:
+        return True
+    return bool(trace.meta.property) and not _claim_is_true(trace, design)
+
+
 def _claim_is_true(trace: Trace, design: Instance) -> bool | None:
+    claims = [claim.name for claim in design.ir.properties]
+    if trace.meta.property_kind in _OF_PROPERTIES and trace.meta.property not in claims:
+        return True  # Another configuration need not make the claim, and so does not deny it.
     return _on(design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer)
 
 
@@ -196,10 +207,7 @@ class _DesignPair:
 
     def designs_differ(self) -> bool:
         """True if the correct design lacks a step of the trace, or its violation."""
-        run = _on(self.correct, partial(retaken, self.trace))
-        if run.states != self.trace.states:
-            return True
-        return bool(self.trace.meta.property) and not _claim_is_true(self.trace, self.correct)
+        return lacks(self.correct, self.trace)
 
     def judged(self, result: ReplayResult) -> ReplayResult:
         """Add the finding to a replay of the trace. There is none if the replay has broken off."""

@@ -42,13 +42,14 @@ from .mistakes import require_no_mistakes, with_causes
 from .outline import SLOWER, SpecOutline, semantics_of
 from .reference import ReferenceSemantics
 from .schema.shape import SpecSchema, flaws_of, shape_of
-from .semantics import Semantics
+from .semantics import ObservableSemantics, Semantics
 from .spec import Spec, inferred_hint, sizes
 from .string_survey import LONGEST, new_strings, rearranged
 from .syntax.source import SourceCache
 from .values.universe import Universe
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from .bound_parameters import SizeAttributes
     from .cpython.machine import SpecMachine
 
 _Properties = dict[str, tuple[Callable[..., Any], type | None]]
@@ -126,6 +127,14 @@ class Instance:
     def interpreter(self) -> str:
         """The name, for messages, of what runs the spec without compiling it."""
         return "CPython"
+
+    def own_observable(self) -> ObservableSemantics | None:
+        """The semantics for the judge of code, unless a class or an IR gives it."""
+        return None
+
+    def declared_sizes(self) -> SizeAttributes | None:
+        """The only parameters that tests of code may raise, if the spec's owner lists them."""
+        return None
 
     @property
     def is_as_written(self) -> bool:

@@ -112,6 +112,11 @@ class FairnessSemantics(Protocol):
         """The cases of a fairness whose formula this step satisfies."""
 
 
+def is_untyped(semantics: Semantics | None) -> bool:
+    """True for a spec without classes, whose values code shows as plain data."""
+    return bool(getattr(semantics, "is_untyped", False))
+
+
 MOST_ARGUMENTS = 256
 """The number of values, at most, that `argument_values` gives for a parameter."""
 SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP

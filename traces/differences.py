@@ -11,9 +11,11 @@ from ..language.runtime.frozen import freeze
 from ..language.values.core import FrozenBag, FrozenMap, Text, Value
 from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from ..language.values.mutable_records import original_class
+from ..language.values.tla import TlaFunction, TlaSequence, TlaSet, TlaValue, entry_name, tla_text
 from ..language.values.tuples import is_row
 from .formatting import FEW, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
+from .plain_values import as_mapping, in_form_of, stands_for
 
 _PLAIN_MAPS = {dict, FrozenMap, FrozenDict, BoxedDict, SparseDict}  # no bags, and no order
 
@@ -34,6 +36,9 @@ class FieldDiff:
 
 def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
     """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
+    if isinstance(left, TlaValue):
+        yield from tla_differences(left, right, field)
+        return
     if _agrees(left, right) or left == as_viewed(right):
         return
     match left, right:
@@ -75,6 +80,38 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
                 yield FieldDiff(field, *_apart([left], [right]))
 
 
+def tla_differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
+    """The same for a value of a module, which code may show as plain data. True is not 1."""
+    if stands_for(right, left):
+        return
+    found = list(_tla_parts(left, in_form_of(left, right), field))
+    yield from found or [FieldDiff(field, (tla_text(left),), (repr(right),))]
+
+
+def _tla_parts(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
+    if stands_for(right, left):
+        return
+    match left, right:
+        case TlaSet(), frozenset():
+            lacking = (x for x in left if not any(stands_for(other, x) for other in right))
+            extra = (x for x in right if not any(stands_for(x, other) for other in left))
+            texts = tuple(map(tla_text, lacking)), tuple(sorted(map(tla_text, extra)))
+            yield FieldDiff(field, *texts, elements=True)
+        case TlaSequence() | TlaFunction(), TlaSequence() | TlaFunction():
+            ours = as_mapping(left)
+            theirs = as_mapping(right)
+            for key in {**ours, **theirs}:
+                entry = entry_name(field, left if key in ours else right, key)
+                if key not in theirs:
+                    yield FieldDiff(entry, (tla_text(ours[key]),), ())
+                elif key not in ours:
+                    yield FieldDiff(entry, (), (tla_text(theirs[key]),))
+                else:
+                    yield from _tla_parts(ours[key], theirs[key], entry)
+        case _:
+            yield FieldDiff(field, (tla_text(left),), (tla_text(right),))
+
+
 def _agrees(left: Value, right: Value) -> bool:
     """True if two values are equal, but for hidden values of maps: a quick `differences`."""
     if right is IGNORE or left == right:
@@ -95,6 +132,8 @@ def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:
 
 def is_same(left: Value, right: Value) -> bool:
     """True if two values are equal, but for lists in place of tuples: a quick `differences`."""
+    if isinstance(left, TlaValue):
+        return left is right
     if left == right:
         return True
     if type(right) is list:
@@ -106,6 +145,8 @@ def is_same(left: Value, right: Value) -> bool:
 
 def filled(ours: Value, theirs: Value) -> Value:
     """The code's value in the spec's form, with the spec's parts where its own are hidden."""
+    if isinstance(ours, TlaValue):
+        return in_form_of(ours, theirs)
     if not any(differences(ours, theirs, "")):
         return ours
     if isinstance(ours, Mapping) and isinstance(theirs, Mapping):

@@ -69,8 +69,6 @@ def _is_scalar(item: Any, value: int | str | Node) -> bool:
     if isinstance(value, bool) or isinstance(item, bool):
         return item is value
     if isinstance(value, int):
-        if isinstance(item, Enum):
-            return _is_scalar(item.value, value)
         return bool(item == (value if isinstance(item, int | float) else {"#bigint": str(value)}))
     name = value.name if isinstance(value, Node) else value
     if isinstance(item, TlaValue):

@@ -214,6 +214,16 @@ class Model(abc.ABC):
         """The name of the model with another configuration. Raises UsageError."""
         raise UsageError(f"--cfg {cfg} is for a TLA+ module, which {self.name} is not")
 
+    def for_code(self, implementation: str) -> Model:
+        """The model with the configuration in which an implementation is tested."""
+        del implementation
+        return self
+
+    def correct_designs(self, failing: Instance, implementation: str) -> Iterable[Instance]:
+        """The counterparts of an instance whose mistake is its configuration, the best first."""
+        del failing, implementation
+        return ()
+
     def without_view(self) -> Model:
         """The model that tells states apart by all their variables. Raises UsageError."""
         raise UsageError(f"--no-view is for a TLA+ module, which {self.name} is not")

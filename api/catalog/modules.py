@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
 from pathlib import Path
@@ -14,6 +15,7 @@ from ...checkers.result import PYTHON, SWARM
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import SourceSpan
 from ...language.declare.flaws import manifest_beside
+from ...language.instance import Instance
 from ...language.progress import fairness_text
 from ...language.tlaplus.constants import is_node_set, parsed_setting
 from ...language.tlaplus.core.specification import Specification
@@ -228,6 +230,38 @@ class ModuleModel(Model):
         source = replace(model.source, uses_view=entry.view)
         chosen = replace(model, source=source, given={**entry.parameters, **given})
         return self if chosen == self else chosen
+
+    def for_code(self, implementation: str) -> ModuleModel:
+        """See `Model`."""
+        name = self._instance_for(implementation)
+        return self if self.is_pinned or name is None else self.for_instance(name)
+
+    def _instance_for(self, implementation: str) -> str | None:
+        """The instance that an implementation names, or else the first that is to hold."""
+        if self.manifest is None:
+            return None
+        named = (x.instance for x in self.manifest.implementations if x.name == implementation)
+        holding = (x.name for x in self.manifest.instances if x.expected != "violated")
+        return next(filter(None, (*named, *holding)), None)
+
+    def correct_designs(self, failing: Instance, implementation: str) -> Iterator[Instance]:
+        """The code's instance with the failing one's nodes and bounds, then with all its sizes."""
+        if (name := self._instance_for(implementation)) is None:
+            return
+        correct = replace(self, is_pinned=False).for_instance(name)
+        nodes = {
+            constant: "{" + ", ".join(node.name for node in members) + "}"
+            for constant, members in failing.universe.nodes.items()
+            if constant in correct.parameters
+        }
+        theirs = {x: value for x, value in failing.parameters.items() if x in correct.parameters}
+        sizes = {x: value for x, value in theirs.items() if not isinstance(value, bool)}
+        bounds = {x: value for x, value in sizes.items() if x in self.source.growing}
+        for taken in (bounds, sizes):
+            with suppress(SpecErrors):  # An assumption may rule them out.
+                instance = correct.runnable({**correct.given, **taken, **nodes}, ())
+                counts = {constant: theirs[constant] for constant in nodes.keys() & theirs}
+                yield replace(instance, parameters={**instance.parameters, **counts})
 
     @property
     def _cfg(self) -> Path:

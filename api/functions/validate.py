@@ -34,7 +34,7 @@ from ..judging.log_parameters import ParameterAdvice, ParameterTrials
 from ..observer import doing, notify, running_user_code
 from ..progress import ProgressCallback
 from ..results import Result
-from ..running.instances import build
+from ..running.instances import for_log
 from ..running.second_opinion import require_same
 
 Heading = TypeVar("Heading")
@@ -149,7 +149,7 @@ def judge_log(
         objects, wanted = validation.survey(lines, name, log_map, settings.given.parameters)
         if model is not named:
             wanted = {key: value for key, value in wanted.items() if key in model.parameters}
-        instance = build(model, {**usual, **wanted}, settings.flaws, followed=True)
+        instance = for_log(model, {**usual, **wanted}, settings.flaws)
         begin = time.perf_counter()
         deadline = Deadline(options.limits.seconds)
         try:
@@ -170,7 +170,7 @@ def judge_log(
             return judged(instance.watched()).verdict is validation.Verdict.VALID
 
         reading = time.perf_counter() - begin
-        doubts = require_same(model, instance, needs_no_unsafe_store)
+        doubts = require_same(model, instance, needs_no_unsafe_store) if instance.compiled else ()
         begin = time.perf_counter() - reading
         found = judged(instance)
     seconds = time.perf_counter() - begin

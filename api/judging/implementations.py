@@ -139,7 +139,8 @@ def _tried(
     for result in judged:
         entry = manifest.instance(result.instance)
         trace = result.counterexamples.get(entry.violates or "")
-        wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
+        is_mistake = entry.flaws or manifest.module  # A module has configurations for flaws.
+        wanted = is_mistake or _said(entry, code) or entry.name in code.mistakes
         if trace is not None and entry.expected == "violated" and wanted:
             yield ConformanceJob(manifest, entry, code, trace)
 

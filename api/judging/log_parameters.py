@@ -18,7 +18,7 @@ from ...traces.claims.disabled import FalseGuard, guards_of
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
 from ..catalog.settings import assignments
-from ..running.instances import build
+from ..running.instances import for_log
 
 Settings = Mapping[str, Setting]
 
@@ -141,6 +141,10 @@ class ParameterTrials:
             if action.name in unlogged:
                 guards += guards_of(action)
         values = {**self._values, **changes}
+        if (sizes := instance.declared_sizes()) is not None:
+            for name in (*sizes.bounds, *sizes.node_sets):
+                yield from ({**changes, name: value} for value in self._others(name, values))
+            return
         for name, parameter in self._model.parameters.items():
             naming = (guard for guard in guards if name in _words(guard.text))
             if parameter.kind == "int" and any(g.beyond or values[name] == 0 for g in naming):
@@ -165,9 +169,10 @@ class ParameterTrials:
         if key not in self._built and not self._deadline.is_over:
             values = {**self._values, **changes}
             try:
-                other = build(self._model, values, self._instance.flaws, followed=True)
+                other = for_log(self._model, values, self._instance.flaws)
                 other.grow_like(self._instance)
-                self._built[key] = other
+                # Events are read for a compiled spec, or for one without types.
+                self._built[key] = other if other.compiled == self._instance.compiled else None
             except (UsageError, SpecErrors, LimitReached):
                 self._built[key] = None
         return self._built.get(key)

@@ -80,7 +80,9 @@ def locator_of(
         module = model.adapter_module(against.removesuffix(CORRECT))
     except UsageError:
         return None
-    return DivergenceLocator(instance, adapter, flaws, ImplementationCode(module, model.spec))
+    return DivergenceLocator(
+        instance, adapter, flaws, ImplementationCode(module, next(iter(model.classes), None))
+    )
 
 
 def _references(model: Model, instance: Instance) -> Iterator[Instance]:

@@ -16,6 +16,7 @@ from ...language.semantics import ObservableSemantics
 from ...language.values.core import FrozenBag, FrozenMap, State, Value
 from ...language.values.frozen_dicts import FrozenDict
 from ...language.values.labels import Trap
+from ...language.values.tla import TlaValue
 from ...reports.findings import code_violates
 from ...reports.json_objects import Json
 from ...support.plurals import counted
@@ -215,7 +216,7 @@ def _judged(
             continue
         hidden = tuple(sorted(read - visible))
         if not holds:
-            text = summary(model.definition(name).__doc__ or "")
+            text = summary(model.definition(name).__doc__ or "") if model.classes else ""
             broken.append(ClaimBrokenByCode(name, text, hidden))
         if hidden:
             unjudged[name] = hidden
@@ -260,5 +261,7 @@ def _changed(expected: Named, shown: Named) -> dict[str, Value]:
 
 
 def _is_partial(ours: Value, theirs: Value) -> bool:
-    is_total = isinstance(ours, FrozenMap) and not isinstance(ours, FrozenDict | FrozenBag)
+    is_total = isinstance(ours, FrozenMap) and not isinstance(
+        ours, FrozenDict | FrozenBag | TlaValue
+    )
     return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))

@@ -16,6 +16,7 @@ from ...checkers.result import SecondOpinion
 from ...checkers.specs.string_coverage import untried_in
 from ...harness.adapter import Adapter, Control, KeyedAdapter
 from ...harness.event_loop.schedule import LOST_ANSWER
+from ...language.base.diagnostics import SpecErrors
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
@@ -243,6 +244,8 @@ def resolved(
     flaws: Sequence[str],
 ) -> tuple[Model, CheckSettings, ConformRequest]:
     """Settle the options of the command or the fixture. Raises UsageError."""
+    if not instance:
+        named = named.for_code(asked.against.removesuffix(CORRECT))
     model, settings = select_layer(named, instance, set_, flaws)
     listed = model is named and not (instance or set_)  # a layer's flaw needs its option on
     against = layer_implementation(asked.against, named, model)
@@ -341,7 +344,7 @@ def _campaign(
     module = None
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
-        recording = recording_functions(module, adapter, model.spec)
+        recording = recording_functions(module, adapter, next(iter(model.classes), None))
         family = replace(family, threshold=partial(_threshold, module))
     with running_user_code(), recording as recorder:
         found = run_campaign([small.explored for small in chosen], adapter, options, family)
@@ -421,6 +424,11 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     """
     from ...language.bound_parameters import bound_names
 
+    if (sizes := instance.declared_sizes()) is not None:
+        raised = {name: 2 * instance.parameters[name] + 1 for name in sizes.names.in_guards}
+        with suppress(UsageError, SpecErrors):
+            return runnable(model, {**instance.parameters, **raised}, ())
+        return instance  # It still has the steps that only an action constraint forbids.
     make = build if instance.compiled else under_python
     names = bound_names(model.spec)
     far = {

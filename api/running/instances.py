@@ -46,6 +46,16 @@ def runnable(model: Model, parameters: Mapping[str, Setting], flaws: tuple[str, 
         return model.runnable(_given(model, parameters), flaws)
 
 
+def for_log(model: Model, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Instance:
+    """The instance whose steps a log will name. It is compiled if it can be."""
+    if not model.classes:
+        return runnable(model, parameters, flaws)
+    try:
+        return build(model, parameters, flaws, followed=True)
+    except NotCompiled as errors:
+        return under_python(model, parameters, flaws, refused=errors)
+
+
 def under_python(
     model: Model,
     parameters: Mapping[str, Setting],

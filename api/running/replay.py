@@ -5,12 +5,13 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from pathlib import Path
 
 from ...checkers.code.lifting.engine import TraceLifter
 from ...harness import outside
 from ...harness.adapter import Adapter, Control
-from ...harness.flaws import STUCK, FlawTester
+from ...harness.flaws import STUCK, FlawTester, lacks
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
 from ...harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
 from ...language.instance import Instance
@@ -23,7 +24,7 @@ from ...traces.claims.lifted import LiftedTrace
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.retaking import needs_retaking, retaken
-from ...traces.trace import Outcome, Trace, TraceError
+from ...traces.trace import Outcome, Trace, TraceError, stored
 from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.named_code import model_reference
@@ -168,8 +169,13 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
                 result = repeat(loaded, adapter, flaws)
             return omitting(result, record.doubts())
         instance = loaded.instance
+        trace = loaded.trace
+        correct = None if against is None else _correct_design(loaded, against)
+        if correct is not None:  # The configuration is the flaw, and the code never gets it.
+            about = replace(about, flaws=(about.instance,), parameters=stored(correct.parameters))
+            trace = replace(trace, meta=about)
         result = replay_alone(
-            loaded.trace,
+            trace,
             instance.reference(),
             adapter,
             ir=instance.ir,
@@ -181,6 +187,9 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             return result
         if not about.flaws:
             return result
+        if correct is not None:
+            tester = FlawTester(lambda flawed: instance if flawed else correct, adapter)
+            return tester.judged(trace, result)
         tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)
         if as_it_is or not flaws:
             return tester.judged(loaded.trace, result)
@@ -189,6 +198,20 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             further = tester.judged(loaded.trace, result)
             return further if further.outcome is Outcome.NOT_REPRODUCED else result
         return result
+
+
+def _correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
+    """The design that the code is to follow, if the trace's configuration is meant to fail.
+
+    There is none if that design has the counterexample too, which then shows a limit of it.
+    """
+    if not accepted(loaded):
+        return None
+    trace = loaded.trace
+    designs = list(loaded.model.correct_designs(loaded.instance, against.removesuffix(CORRECT)))
+    starting = (x for x in designs if trace.states[0] in x.evaluator().initial_states())
+    design = next(chain(starting, designs), None)
+    return design if design is not None and lacks(design, trace) else None
 
 
 def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
@@ -258,6 +281,7 @@ def accepted(loaded: LoadedTrace) -> bool:
         for entry in loaded.model.instances
         if entry.name == about.instance and not entry.flaws
     ]
+    known += loaded.model.parts_of(filter(None, known))
     return bool(about.property) and not about.flaws and about.property in known
 
 

@@ -60,6 +60,8 @@ class InstanceChooser:
         With `single`, only that of `small_instance`.
         """
         code = _entry(self.model, against)
+        if code.instance in self._of_other_configurations():  # The user has chosen ours.
+            code = replace(code, instance="")
         if not self.model.instances:
             given = assignments(code.parameters)
             name = code.instance or None  # of the model that the manifest extends
@@ -70,7 +72,7 @@ class InstanceChooser:
                 code.name, instance=small_instance(self.model, against) or ""
             )
         candidates = self._candidates(code, flaws)
-        names = map(_name, candidates)
+        names = [*map(_name, candidates), *self._of_other_configurations()]
         self.omissions = {name: OmissionKind.UNDRIVEN_INSTANCE.of(name) for name in names}
         if code.instance:
             named = self.given(candidates.pop(0))
@@ -87,6 +89,11 @@ class InstanceChooser:
             del self.omissions[chosen.explored.name]
         return found
 
+    def _of_other_configurations(self) -> list[str]:
+        """The correct instances of the manifest that are not this model's."""
+        listed = self.model.manifest.instances if self.model.manifest else ()
+        return [x.name for x in listed if not (x in self.model.instances or x.violates)]
+
     def _candidates(self, code: ImplementationEntry, flaws: Sequence[str]) -> list[CheckSettings]:
         """The named instance, and then the correct ones that differ, each with the overrides."""
         correct = (entry for entry in self.model.instances if not (entry.flaws or entry.violates))
@@ -102,6 +109,8 @@ class InstanceChooser:
 
     def _sizes(self) -> list[str]:
         """The node sets and the bounds."""
+        if self.model.manifest is not None and not self.model.classes:
+            return list(self.model.manifest.grow)
         is_bound = bound_names(self.model.spec).is_bound
         names = set(self.model.parameters)
         for entry in self.model.instances:
@@ -193,7 +202,8 @@ def small_instance(model: Model, against: str) -> str | None:
     if model.manifest is None or not model.instances:
         return None
     # The parameters that it is driven with in CI belong to an instance that may be large.
-    return model.manifest.driven_on(replace(_entry(model, against), parameters={})).name
+    entry = model.manifest.driven_on(replace(_entry(model, against), parameters={}))
+    return (entry if entry in model.instances else model.instances[0]).name
 
 
 def _entry(model: Model, against: str) -> ImplementationEntry:

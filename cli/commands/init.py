@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 from collections.abc import Iterator
 from functools import partial
@@ -44,7 +45,10 @@ _MISTAKE_IN_NODES = """\
 @guarded()
 def command(
     folder: Annotated[
-        Path | None, path_argument("[FOLDER]", "A new or existing folder. Default: this one.")
+        Path | None,
+        path_argument(
+            "[FOLDER]", "A new or existing folder, or a TLA+ module. Default: this folder."
+        ),
     ] = None,
     schema: Annotated[
         bool, typer.Option("--schema", help="Only print the JSON schema of manifests.")
@@ -66,6 +70,10 @@ def command(
             raise UsageError("--schema prints the schema, and takes no --nodes")
         tell(schema_text(), nl=False)
         return CommandResult(Status.HOLDS, "printed", "the schema of manifests", None)
+    if folder is not None and folder.suffix == ".tla" and not os.path.isdir(folder):
+        if nodes is not None:
+            raise UsageError("--nodes writes a project of its own, and takes no module")
+        return _for_module(folder)
     plan = plan_scaffold(folder or Path(), nodes)
     write(plan)
     into = "" if plan.folder.samefile(".") else f" into {plan.folder}"
@@ -74,9 +82,31 @@ def command(
     return result
 
 
-def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:
-    yield from (f"  {file.name:<31}{file.about}" for file in plan.files)
+def _for_module(module: Path) -> CommandResult[object]:
+    from ..scaffolding.modules import plan_for_module
+
+    plan = plan_for_module(module)
+    write(plan)
+    result = CommandResult(Status.HOLDS, f"Wrote these files beside {module}:", "", plan)
+    present(result, partial(_module_details, module=module), whole=True)
+    return result
+
+
+def _module_details(plan: ProjectScaffold, module: Path) -> Iterator[Line]:
+    yield from _written(plan)
+    yield heading("Fill in the adapter. This names the next step that it lacks:")
+    yield Text(f"  quorate conform {shlex.quote(str(module))}", no_wrap=True)
+    yield heading("Then check every configuration, and the code:")
+    yield Text(f"  quorate ci {shlex.quote(str(plan.folder / plan.files[0].name))}", no_wrap=True)
+
+
+def _written(plan: ProjectScaffold) -> Iterator[Line]:
+    yield from (f"  {file.name:<30} {file.about}" for file in plan.files)
     yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
+
+
+def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:
+    yield from _written(plan)
     yield heading("Try:")
     if not plan.folder.samefile("."):
         here = "./" if str(plan.folder).startswith("-") else ""

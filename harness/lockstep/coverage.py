@@ -8,7 +8,13 @@ from dataclasses import dataclass, field
 
 from ...language.values.core import Value
 from ...support.omissions import Omission, OmissionKind
-from ...traces.differences import FieldDiff, differences, is_same, state_differences
+from ...traces.differences import (
+    FieldDiff,
+    differences,
+    is_same,
+    state_differences,
+    tla_differences,
+)
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
 from ..coroutines.background import by_function
@@ -62,18 +68,20 @@ class ComparedVariableCounts:
         for name, seen in looked_at.items():
             self.effects[name] = seen or self.effects.get(name, False)
 
-    def differences(self, expected: Named, shown: Named) -> tuple[FieldDiff, ...]:
-        """As `state_differences`, and takes note."""
+    def differences(
+        self, expected: Named, shown: Named, *, untyped: bool = False
+    ) -> tuple[FieldDiff, ...]:
+        """As `state_differences`, and takes note. In an `untyped` spec, True is not 1."""
         found: list[FieldDiff] = []
         for name, value in expected.items():
             theirs = shown.get(name, IGNORE)
             if theirs is IGNORE:
                 continue
-            if is_same(value, theirs):
+            if value is theirs or (not untyped and is_same(value, theirs)):
                 self.times[name] = self.times.get(name, 0) + 1
                 self.hidden[name] = _NOTHING
                 continue
-            found += differences(value, theirs, name)
+            found += (tla_differences if untyped else differences)(value, theirs, name)
             if shows_anything(theirs):
                 self._note(name, theirs)
         return tuple(found)
@@ -128,6 +136,9 @@ def hidden_parts(value: Value, place: str) -> Iterator[str]:
     elif isinstance(value, tuple | list | deque):
         for position, item in enumerate(value):
             yield from hidden_parts(item, f"{place}[{position}]")
+    elif isinstance(value, set | frozenset):
+        for item in value:
+            yield from hidden_parts(item, f"{place}[...]")
     elif isinstance(value, Mapping):
         for key, item in value.items():
             if not isinstance(item, int):  # It hides nothing, and to show its key takes time.

@@ -7,7 +7,7 @@ from enum import Enum
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from ...language.semantics import Semantics
+from ...language.semantics import Semantics, is_untyped
 from ...language.values.core import Node, Value
 from ...language.values.labels import Label, Trap
 from ...traces.differences import FieldDiff, differences, state_differences
@@ -41,6 +41,8 @@ class SpecResults:
     def of(cls, semantics: Semantics | None, adapter: AnyAdapter) -> SpecResults | None:
         """None unless the adapter is scheduled or external, and some action returns a value."""
         if adapter.control is not Control.SCHEDULED and not isinstance(adapter, ExternalAdapter):
+            return None
+        if is_untyped(semantics):
             return None
         machine: SpecMachine | None = getattr(semantics, "machine", None)
         actions = machine.rules.actions.values() if machine else ()

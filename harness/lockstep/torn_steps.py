@@ -8,6 +8,7 @@ from ...language.ir.nodes import Kind
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trap
+from ...language.values.tla import TlaSequence
 from ...traces.differences import FieldDiff, state_differences
 from ...traces.formatting import show
 from ...traces.partial_states import Named
@@ -83,4 +84,7 @@ def holds_message(value: Value, message: Value) -> bool:
     """True if a message is anywhere in a value: a set, a bag, channels."""
     if isinstance(value, Mapping):
         return message in value or any(holds_message(item, message) for item in value.values())
+    if isinstance(value, TlaSequence):  # It may be a function from the nodes `1..n` to channels.
+        channels = (item for item in value if isinstance(item, frozenset | tuple))
+        return message in value or any(holds_message(channel, message) for channel in channels)
     return isinstance(value, frozenset | tuple) and message in value

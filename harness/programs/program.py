@@ -10,7 +10,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Self, cast
 
-from ...language.semantics import Semantics
+from ...language.semantics import Semantics, is_untyped
 from ...support.errors import UsageError
 from ...support.suggestions import brief
 from ...traces.trace import Setting
@@ -21,7 +21,7 @@ from .cluster import ProgramCluster
 from .error_output import quoted_lines
 from .launcher import HELLO_SECONDS, Command, Launcher, without_nulls
 from .session import ProgramSession
-from .values import JsonValues
+from .values import JsonValues, UntypedJsonValues
 
 CommandLine = str | Sequence[str | os.PathLike[str]]
 
@@ -105,7 +105,9 @@ class Program(NodeSystem, ExternalAdapter):
         """See `ExternalAdapter`."""
         if self.has_nodes():
             raise UsageError(f"`{self._launcher.command}` has nodes, and takes no steps of a spec")
-        values = _values_of(getattr(semantics, "machine", None))
+        values: JsonValues = UntypedJsonValues()
+        if not is_untyped(semantics):
+            values = _values_of(getattr(semantics, "machine", None))
         session = ProgramSession(self._launcher, values, seconds)
         session.start(parameters, flaws)
         return session

@@ -17,6 +17,7 @@ from ...language.values.frozen_dicts import OrderedItems
 from ...language.values.reported import Unknown, has_unknown
 from ...language.values.tuples import Row, field_names, has_fields, is_row, rebuilt
 from ...traces.partial_states import IGNORE
+from ...traces.plain_values import plain, stands_for
 from ..lockstep.external import ExternalResult
 from .channel import encode
 from .error_output import quoted
@@ -102,6 +103,29 @@ class JsonValues:
         if type(item) is not dict or item.keys() != set(field_names(record)):
             return False
         return all(self.stands_for(part, getattr(record, field)) for field, part in item.items())
+
+
+class UntypedJsonValues(JsonValues):
+    """The values of a spec without types, which are compared with plain data as it is."""
+
+    def __init__(self) -> None:
+        super().__init__(None)
+
+    def written(self, value: Value) -> Any:
+        """The JSON of a value."""
+        return plain(value)
+
+    def read(self, variable: str, item: Any, expected: Value) -> Value:
+        """The JSON of a variable, with IGNORE for its hidden parts."""
+        return expected if stands_for(item, expected) else _with_hidden_parts(item)
+
+
+def _with_hidden_parts(item: Any) -> Any:
+    if _is_hidden(item):
+        return IGNORE
+    if isinstance(item, dict):
+        return {key: _with_hidden_parts(part) for key, part in item.items()}
+    return list(map(_with_hidden_parts, item)) if isinstance(item, list) else item
 
 
 class JsonResult(ExternalResult):

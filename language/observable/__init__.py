@@ -16,6 +16,8 @@ __all__ = ["observable"]
 
 def observable(instance: Instance) -> ObservableSemantics:
     """The semantics of an instance. Raises UsageError, SpecErrors."""
+    if (own := instance.own_observable()) is not None:
+        return own
     if instance.spec is None:
         return ObservableIR(instance.ir, instance.universe)
     machine = getattr(instance.reference(), "machine", None)

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...support.errors import UsageError
 from ..base.kinds import Kind
@@ -22,6 +22,10 @@ from .evaluation.evaluator import Evaluator
 from .formulas.specifying import specification_of
 from .modules.reading import read_module
 from .semantics import ModuleSemantics
+
+if TYPE_CHECKING:
+    from ..bound_parameters import SizeAttributes
+    from ..semantics import ObservableSemantics
 
 
 @dataclass(frozen=True)
@@ -132,6 +136,25 @@ class ModuleInstance(Instance):
     def interpreter(self) -> str:
         """See `Instance`."""
         return "the evaluator"
+
+    def own_observable(self) -> ObservableSemantics:
+        """See `Instance`."""
+        from .observable import ObservableModule
+
+        return ObservableModule(self.specification, self.module_evaluator, self.source.kinds)
+
+    def declared_sizes(self) -> SizeAttributes:
+        """The growing constants. A number is a bound if it is `Max...`, or in a constraint."""
+        from ..bound_parameters import BoundNames, SizeAttributes
+        from .observable import in_constraints
+
+        source = self.source
+        node_sets = [name for name in source.growing if is_node_set(source.constants.get(name))]
+        numbers = [name for name in source.growing if name not in node_sets]
+        constraining = in_constraints(self.specification)
+        bounds = (x for x in numbers if x in constraining or x.lower().startswith("max"))
+        names = BoundNames(in_guards=frozenset(bounds), in_sizes=frozenset(numbers))
+        return SizeAttributes(node_sets, numbers, {}, names)
 
     def with_specification(self, specification: Specification) -> ModuleInstance:
         """The instance with other actions or claims over the same variables."""

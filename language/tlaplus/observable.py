@@ -151,3 +151,16 @@ class ObservableModule(ModuleSemantics):
                 case terms.Literal(ModelValue(name=name)):
                     names.add(name)
         return names
+
+
+def in_constraints(specification: Specification) -> set[str]:
+    """The constants that the constraints use."""
+    waiting = list(filter(None, [specification.constraint, specification.action_constraint]))
+    reached: set[terms.Definition] = set()
+    for term in waiting:
+        waiting += terms.subterms(term)
+        if isinstance(term, terms.Call) and term.definition not in reached:
+            reached.add(term.definition)
+            waiting.append(term.definition.body)
+    constants = specification.module.constants
+    return {name for name, definition in constants.items() if definition in reached}

@@ -36,6 +36,8 @@ class ModuleSemantics:
     are checked on it, and so a counterexample may end with it.
     """
 
+    is_untyped = True
+
     def __init__(
         self,
         specification: Specification,

@@ -323,6 +323,16 @@ class OmissionKind(BaseKind):
 
     # Of runs in larger instances
     NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
+    NO_GROWTH = (
+        _LIMIT,
+        "larger instances, as `grow` in the manifest has no constant that can be raised",
+        "list one there",
+    )
+    NO_CRASH_KIND = (
+        _LIMIT,
+        'crashes inside steps, as no action is a "crash" under [kinds] in the manifest',
+        "name one there",
+    )
     FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
     ONE_KEY = (
         _LIMIT,

@@ -507,6 +507,9 @@ class _Campaign:
         can_crash = any(action.kind is Kind.CRASH for action in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
             self.omissions.append(OmissionKind.NO_CRASH.of())
+        needs_kinds = self.testers[0].instance.spec is None and not can_crash
+        if CampaignStage.CRASHES in self.ran and needs_kinds:
+            self.omissions.append(OmissionKind.NO_CRASH_KIND.of())
         settings = (pair for tester in self.testers for pair in tester.parameters.items())
         losses = [value for name, value in settings if name.endswith("lossy")]
         if any(found.can_leave_unsent for found in every) and losses and not any(losses):

@@ -40,6 +40,7 @@ class SpecGraph:
         larger: Instance | None = None,
     ) -> None:
         self._larger = None if larger is None else AutoCapacityEvaluator(larger, graph.instance)
+        self._has_declared_sizes = graph.instance.declared_sizes() is not None
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
@@ -86,9 +87,11 @@ class SpecGraph:
         preserve the invariants: a number that they depend on is not a mere bound.
         """
         if self._larger is not None:
+            # A type invariant may name a number that the owner has declared to be a bound.
+            judge = self._larger if self._has_declared_sizes else self._own
             for taken in self._larger(lambda larger: larger.taken(self.graph.state(state), label)):
                 after = taken.target
-                if not isinstance(after, Trap) and self._own(partial(self._keeps, state, after)):
+                if not isinstance(after, Trap) and judge(partial(self._keeps, state, after)):
                     yield dict(zip(self.names, after, strict=True))
 
     def _keeps(self, state: int, after: State, own: Semantics) -> bool:

@@ -13,8 +13,10 @@ from ....language.base.kinds import Kind
 from ....language.cpython.views import as_viewed
 from ....language.values.core import FrozenBag, Value
 from ....language.values.labels import Label
+from ....language.values.tla import TlaFunction, TlaSequence, TlaValue
 from ....traces.differences import differences
 from ....traces.display.events import message_of
+from ....traces.plain_values import in_form_of
 
 
 def taken_by(label: Label, networks: Iterable[Value]) -> tuple[Value, ...]:
@@ -30,6 +32,12 @@ def only_lacks(ours: Value, theirs: Value, taken: Sequence[Value]) -> bool:
     """True if the code's network has no message beyond the spec's and the `taken` ones."""
     if not any(differences(ours, theirs, "")):
         return True
+    if isinstance(ours, TlaValue):
+        theirs = in_form_of(ours, theirs)
+        if _is_bag(ours) and _is_bag(theirs):
+            return only_lacks(FrozenBag(ours), dict(theirs), taken)
+        if _has_channels(ours) and _has_channels(theirs) and len(ours) == len(theirs):
+            return all(only_lacks(*pair, taken) for pair in zip(ours, theirs, strict=True))
     if isinstance(ours, Mapping) and isinstance(theirs, Mapping):
         if isinstance(ours, FrozenBag):
             return _is_part(Counter(theirs).elements(), [*Counter(dict(ours)).elements(), *taken])
@@ -38,6 +46,19 @@ def only_lacks(ours: Value, theirs: Value, taken: Sequence[Value]) -> bool:
     if not is_collection or not isinstance(ours, frozenset | tuple):
         return False
     return _is_part(theirs, [*ours, *taken])
+
+
+def _is_bag(value: Value) -> bool:
+    """True for a bag of TLA+, which is a function from its elements to their numbers."""
+    if isinstance(value, TlaFunction):
+        return all(type(copies) is int for copies in value.values())
+    return bool(value == ())
+
+
+def _has_channels(value: Value) -> bool:
+    """True for a function from the nodes `1..n` to their messages."""
+    is_function = isinstance(value, TlaSequence)
+    return is_function and all(isinstance(part, tuple | frozenset) for part in value)
 
 
 def _is_part(theirs: Iterable[Value], ours: list[Value]) -> bool:

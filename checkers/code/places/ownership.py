@@ -18,7 +18,8 @@ from ..modules import implementation_modules
 class ImplementationCode:
     """The code that the module of an adapter imports, or else the other classes of that module."""
 
-    def __init__(self, adapter: ModuleType, spec: type) -> None:
+    def __init__(self, adapter: ModuleType, spec: type | None) -> None:
+        spec = spec or object
         self._spec = spec
         self._modules = [sys.modules[name] for name in implementation_modules(adapter)]
         self._files = {file for module in self._modules for file in source_files(module)}

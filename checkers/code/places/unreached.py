@@ -46,7 +46,7 @@ class FunctionRecorder:
 
 @contextmanager
 def recording_functions(
-    module: ModuleType, adapter: AnyAdapter, spec: type
+    module: ModuleType, adapter: AnyAdapter, spec: type | None
 ) -> Iterator[FunctionRecorder]:
     """Record the calls within the block. `module` is that of the adapter."""
     recorder, files = FunctionRecorder(), defaultdict(list)

@@ -35,7 +35,7 @@ class Actor:
         for position, (argument, is_logged) in enumerate(arguments):
             node = _receiver(argument)
             if node in self.peers and not (position and isinstance(node, int)):
-                return is_logged and node is argument or _names(self.name, [node])
+                return (is_logged and node is argument) or _names(self.name, [node])
             if not (self.peers or is_logged) and isinstance(node, Node) and node.sort.size:
                 hint = suggestion(self.name, [node.name]) or f"the step has {node.name}"
                 raise TraceError(f"{self.where}: no node {self.name!r}; {hint}")

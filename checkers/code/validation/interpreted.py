@@ -8,6 +8,7 @@ from functools import cached_property, lru_cache
 
 from ....language.base.kinds import TrapKind
 from ....language.instance import Instance
+from ....language.observable import observable
 from ....language.outline import semantics_of
 from ....language.semantics import ObservableSemantics
 from ....language.values.core import State, Value
@@ -35,7 +36,7 @@ class InterpretedActions(CompiledActions):
     @cached_property
     def observable(self) -> ObservableSemantics:
         """The semantics that also takes steps from states that no run reaches."""
-        return self._instance.observable()
+        return observable(self._instance)
 
     def initial_states(self) -> tuple[State, ...]:
         """The initial states. Raises UsageError if they cannot be computed."""

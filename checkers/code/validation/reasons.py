@@ -140,7 +140,8 @@ def _of_step(
 def _not_added(event: LogEvent) -> tuple[str, ...]:
     """Describe elements logged as added that were present, but which the step did not add."""
     return tuple(
-        f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in (*event.added, *event.untyped_additions)
+        f"{_name(one)}: the step does not add {short(told_text(told))}"
+        for one, told in (*event.added, *event.untyped_additions)
     )
 
 

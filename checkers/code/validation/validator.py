@@ -79,9 +79,9 @@ class Validation:
         orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
         orders = [replace(one, is_doubt=not self.is_chosen) for one in orders]
         hidden = [
- *OmissionKind.UNLOGGED_STATE.each(self.untold),
- *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
-]
+            *OmissionKind.UNLOGGED_STATE.each(self.untold),
+            *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
+        ]
         return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
 
 

@@ -249,6 +249,7 @@ class RunDrawer:
         self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Hashable, int]
     ) -> Move | None:
         """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
+        self._deadline.check()
         now = len(walk.steps)
         state = walk.last
         waiting: list[Move] = []

@@ -15,6 +15,7 @@ from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....harness.outside import has_relayed
 from .....language.base.diagnostics import SpecErrors
+from .....language.base.kinds import Verbatim
 from .....language.evaluation.traps import is_limit, unsafe_store
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached, Key
@@ -249,7 +250,9 @@ class _Search:
         while first < count:
             sizes = self.sizes.chosen()
             if not any(size.raised for size in sizes) and not self.sizes.ceilings:
-                self._omissions.append(OmissionKind.NO_LARGER_INSTANCE.of())
+                is_listed = self.sizes.example.declared_sizes() is not None
+                kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
+                self._omissions.append(kind.of())
             for size, result in self._results(sizes, first, workers, tell):
                 if workers > 1 and result.failure and not self._repeats(size, result.failure):
                     workers = 1  # Their sessions share something, such as a file.
@@ -500,7 +503,10 @@ def _first_steps(runs: Sequence[SpecRun], steps: int) -> Iterator[SpecRun]:
 
 
 def _options(size: Size) -> str:
-    return " ".join(f"--set {n}={str(value).lower()}" for n, value in size.parameters.items())
+    words = []
+    for name, value in size.parameters.items():
+        words += ["--set", f"{name}={value if isinstance(value, Verbatim) else str(value).lower()}"]
+    return shlex.join(words)
 
 
 def _difference(instance: Instance, run: SpecRun) -> str:

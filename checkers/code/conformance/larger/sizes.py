@@ -108,7 +108,8 @@ class InstanceSizes:
             for instance in instances
             for setting in stored(instance.parameters).items()
         }
-        self.node_sets, bounds, plain, names = size_attributes(spec)
+        self._declared = self.example.declared_sizes()
+        self.node_sets, bounds, plain, names = self._declared or size_attributes(spec)
         plain = {
             name: value
             for name, value in plain.items()
@@ -122,10 +123,10 @@ class InstanceSizes:
             if name in numbers
         }
         self._counts = [name for name, most in self._bounds.items() if most == _MORE_VALUES]
-        self.numbers = sorted(numbers - {*self.node_sets, *self._bounds})
+        self.numbers = [] if self._declared else sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
-        switches = (name for name in self._small[0] if name.endswith("lossy"))
+        switches = (name for name in self._small[0] if spec and name.endswith("lossy"))
         self.losses = [name for name in switches if all(x[name] is False for x in self._small)]
         """The switches of the library's networks that no small instance has on."""
 
@@ -153,9 +154,10 @@ class InstanceSizes:
         return self._valid[key]
 
     def _can_build(self, parameters: Parameters) -> bool:
+        if self.example.spec is None:
+            return self.fresh(parameters) is not None
         typed = {name: self._typed.get((name, value), value) for name, value in parameters.items()}
         try:
-            assert self.example.spec is not None
             with suppress(SpecErrors):
                 under_cpython(self.example.spec, typed, self.example.flaws)
         except UsageError:
@@ -167,6 +169,8 @@ class InstanceSizes:
         small = sorted(self._small, key=lambda parameters: repr(sorted(parameters.items())))
         alone = [_ALONE._replace(only=name) for name in self.numbers[:_MOST_ALONE]]
         counts = [_TWO_DIGITS._replace(only=name) for name in self._counts[:_MOST_ALONE]]
+        if self._declared:  # Such a count may be that of the nodes, whose subsets a step lists.
+            counts = []
         growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
         found = [self._grown(small[at % len(small)], growth) for at, growth in enumerate(growths)]
         lossy = {**small[0], **dict.fromkeys(self.losses, True)}
@@ -210,6 +214,8 @@ class InstanceSizes:
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         more = dict.fromkeys(self.node_sets, growth.nodes)
         more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
+        if self._declared:
+            more |= dict.fromkeys(self._counts, growth.nodes)
         if growth.only in self._counts:
             more |= {**dict.fromkeys(self._counts, 0), growth.only: growth.bounds}
         numbers = [growth.only] if growth.only else self.numbers

@@ -342,8 +342,14 @@ class OverlapSampler:
     def _crashes_of(self, state: int, step: SampledStep) -> Iterator[tuple[Label, ...]]:
         """The recoveries before and after a step, but for those of its node's peers."""
         for way in self._recoveries([state, step.target]):
-            if client(way[0]) in (step.node, SYSTEM) or not _is_peer(step.node, way[0]):
+            if client(way[0]) in (step.node, SYSTEM) or not self._is_peer(step.node, way[0]):
                 yield way
+
+    def _is_peer(self, node: str, crash: Label) -> bool:
+        """True if a node is of the same sort as the one that crashes."""
+        nodes = self._states.instance.universe.nodes
+        sorts = (value.sort for _, value in crash.parameters if isinstance(value, Node))
+        return any(node == show(peer) for sort in sorts for peer in nodes.get(sort.name, ()))
 
     def crashes_in_overlaps(self, most: int) -> list[OverlapCase]:
         """Cases of a step, a second that it enables or changes, and a crash within the first."""
@@ -365,7 +371,9 @@ class OverlapSampler:
                     kind = (first_kind, second.label.action, second.changes, early_changes)
                     lanes = (first.label,), (second.label,)
                     for way in lasting if is_free else ():
-                        is_there = second.node == first.node or not _is_peer(second.node, way[0])
+                        is_there = second.node == first.node or not self._is_peer(
+                            second.node, way[0]
+                        )
                         if is_there and self._after([second.target], way[0]):
                             yield kind, _Choice(state, lanes, way)
 
@@ -438,9 +446,3 @@ def _shared_arguments(lanes: Lanes) -> tuple[bool, ...]:
 
 def _may_share_node(first: SampledStep, second: SampledStep) -> bool:
     return first.node == second.node or SYSTEM in (first.node, second.node)
-
-
-def _is_peer(node: str, crash: Label) -> bool:
-    """True if a node is of the same sort as the one that crashes."""
-    sorts = (value.sort for _, value in crash.parameters if isinstance(value, Node))
-    return any(node == show(Node(sort, at)) for sort in sorts for at in range(sort.size))

@@ -1,0 +1,166 @@
+"""Plans the manifest and the skeleton of an adapter for a TLA+ module that exists."""
+
+from __future__ import annotations
+
+import json
+import keyword
+import os
+import re
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from string import Template
+
+from ...api.catalog.loading import PROJECT
+from ...api.catalog.modules import module_model
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.kinds import Kind
+from ...language.ir.nodes import Action
+from ...language.tlaplus.instance import ModuleInstance
+from ...language.values.labels import Trap
+from ...support.errors import UsageError
+from ...traces.plain_values import plain
+from .project import TEMPLATE, ProjectScaffold, ScaffoldFile
+
+_KIND_BY_WORD = {
+    "crash": Kind.CRASH,
+    "restart": Kind.RESTART,
+    "recover": Kind.RESTART,
+    "timeout": Kind.TIMEOUT,
+    "drop": Kind.DROP,
+    "lose": Kind.DROP,
+    "duplicate": Kind.DUPLICATE,
+    "receive": Kind.DELIVER,
+}
+"""Guesses, which the manifest has only as comments."""
+_LONGEST_EXAMPLE = 60  # characters of an initial value in a comment
+_TAKEN_NAMES = "self", "label", "before", "after", "plain", "dict", "_"
+
+
+def plan_for_module(path: Path) -> ProjectScaffold:
+    """Decide what to write beside a module. Raises UsageError, SpecErrors."""
+    plan = ProjectScaffold(path.parent)
+    instances = _instances(path, plan)
+    adapter = "_".join([*_words(path.stem), "adapter"])
+    if not adapter.isidentifier():
+        adapter = f"spec_{adapter}"
+    manifest = f"{path.stem}.manifest.toml"
+    plan.files += [
+        ScaffoldFile(manifest, _manifest(path, instances, adapter), "what TLA+ cannot say"),
+        ScaffoldFile(f"{adapter}.py", _adapter(path, instances), "calls your code for each step"),
+    ]
+    if taken := [file.name for file in plan.files if os.path.lexists(plan.folder / file.name)]:
+        raise UsageError(f"nothing was written: {plan.folder} already has {', '.join(taken)}")
+    folder = plan.folder.resolve()
+    if any(os.path.lexists(above / PROJECT) for above in (folder, *folder.parents)):
+        plan.notes.append(f"for a plain `quorate ci`, tool.quorate.manifests must cover {manifest}")
+    else:
+        text = '[tool.quorate]\nmanifests = ["."]\n'
+        plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
+    return plan
+
+
+def _instances(path: Path, plan: ProjectScaffold) -> dict[Path, ModuleInstance]:
+    """The module under each configuration that fits it and is not named after another module."""
+    if not os.path.isfile(path):
+        raise UsageError(f"{path}: no such file")
+    own = path.with_suffix(".cfg")
+    others = (cfg for cfg in path.parent.glob("*.cfg") if not cfg.with_suffix(".tla").exists())
+    found = {}
+    errors = []
+    for cfg in [*filter(Path.exists, [own]), *sorted(others)]:
+        try:
+            found[cfg] = module_model(path, cfg.name, None).runnable({}, ())
+        except SpecErrors as error:
+            if cfg == own:
+                raise
+            errors.append(error)
+            plan.notes.append(f"{cfg.name} is left out: {error.diagnostics[0].message}")
+    if errors and not found:
+        raise errors[0]
+    if not found:
+        raise UsageError(f"nothing was written: {path} needs a configuration, such as {own.name}")
+    if not _actions(found):
+        raise UsageError(f"nothing was written: no configuration of {path} names a behaviour")
+    return found
+
+
+def _words(name: str) -> list[str]:
+    return [word.lower() for word in re.findall(r"[A-Z0-9]+(?![a-z])|[A-Z]?[a-z0-9]+", name)]
+
+
+def _actions(instances: Mapping[Path, ModuleInstance]) -> list[Action]:
+    every = (action for instance in instances.values() for action in instance.ir.actions)
+    return list({action.name: action for action in every}.values())
+
+
+def _quoted(value: object) -> str:
+    return json.dumps(value, ensure_ascii=False)
+
+
+def _filled(template: str, **parts: str) -> str:
+    return Template((TEMPLATE / template).read_text(encoding="utf-8")).substitute(parts)
+
+
+def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str) -> str:
+    every = [instance.parameters for instance in instances.values()]
+    sizes = [name for name in every[0] if all(type(given.get(name)) is int for given in every)]
+    kinds = (f'# {action.name} = "{_guessed_kind(action).value}"' for action in _actions(instances))
+    return _filled(
+        "module_manifest.toml.in",
+        name=_quoted("-".join([*_words(path.stem), "tla"])),
+        spec=_quoted(path.name),
+        title=_quoted(path.stem),
+        sizes=_quoted(sizes),
+        kinds="\n".join(kinds),
+        instances="\n\n".join(_entries(instances)),
+        adapter=adapter,
+    )
+
+
+def _guessed_kind(action: Action) -> Kind:
+    return next(filter(None, map(_KIND_BY_WORD.get, _words(action.name))), Kind.INTERNAL)
+
+
+def _entries(instances: Mapping[Path, ModuleInstance]) -> Iterator[str]:
+    names: list[str] = []
+    for cfg in instances:
+        name = "-".join(_words(cfg.stem)) or "instance"
+        names.append(f"{name}-{len(names) + 1}" if name in names else name)
+        yield f"[[instances]]\nname = {_quoted(names[-1])}\ncfg = {_quoted(cfg.name)}"
+
+
+def _adapter(path: Path, instances: Mapping[Path, ModuleInstance]) -> str:
+    first = next(iter(instances.values()))
+    return _filled(
+        "module_adapter.py.in",
+        module=path.name,
+        cases="\n".join(map(_case, _actions(instances))),
+        variables="\n".join(_variables(first)),
+    )
+
+
+def _case(action: Action) -> str:
+    names = [parameter.name for parameter in action.parameters]
+    pattern = ", ".join(f"{_quoted(name)}: {_local(name)}" for name in names)
+    return (
+        f"            case {_quoted(action.name)}, {{{pattern}}}:\n"
+        f'                raise NotImplementedError("call your code for {action.name} here")'
+    )
+
+
+def _local(parameter: str) -> str:
+    """A name that Python allows, and that hides nothing. PlusCal calls each process `self`."""
+    is_free = not keyword.iskeyword(parameter) and parameter not in _TAKEN_NAMES
+    return parameter if is_free and parameter.isidentifier() else f"the_{parameter}"
+
+
+def _variables(instance: ModuleInstance) -> Iterator[str]:
+    state = next(iter(instance.evaluator().initial_states()), None)
+    for at, variable in enumerate(instance.ir.variables):
+        line = f"            {_quoted(variable.name)}: IGNORE,"
+        if state is not None and not isinstance(state, Trap):
+            example = repr(plain(state[at]))
+            if len(example) > _LONGEST_EXAMPLE:
+                example = f"{example[:_LONGEST_EXAMPLE]}..."
+            line += f"  # at first {example}"
+        yield line
