@@ -91,11 +91,6 @@ class ConformanceJob:
         """Display name: model, instance and implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
-    @property
-    def instance(self) -> str | None:
-        """The instance whose configuration the spec has; None for the first."""
-        return self.entry.name if self.trace is not None else self.code.instance or None
-
     def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
@@ -158,7 +153,7 @@ def judge_code(
     With `cache`, the result is stored for `recalled_code`.
     """
     try:
-        model = from_manifest(case.manifest).for_instance(case.instance)
+        model = from_manifest(case.manifest).for_code(case.code.name)
         if (system := free_nodes(model, case.code.name)) is not None:
             return _of_nodes(case, model, system, limits, trace_dir)
         source = _source(model, case.code.name) if cache else None
@@ -199,7 +194,7 @@ def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[J
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
         first = from_manifest(jobs[0].manifest)
-        pairs = [(job, first.for_instance(job.instance)) for job in jobs]
+        pairs = [(job, first.for_code(job.code.name)) for job in jobs]
         models = {(model.name, job.code.name): model for job, model in pairs}
         sources = {key: _cached_source(model, key[1]) for key, model in models.items()}
     except (UsageError, SpecErrors, SpecProblem):

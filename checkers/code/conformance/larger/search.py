@@ -15,7 +15,6 @@ from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....harness.outside import has_relayed
 from .....language.base.diagnostics import SpecErrors
-from .....language.base.kinds import Verbatim
 from .....language.evaluation.traps import is_limit, unsafe_store
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached, Key
@@ -26,7 +25,7 @@ from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from .....support.omissions import INTERRUPTION, Omission, OmissionKind
 from .....support.plurals import counted
 from .....traces.formatting import step_text
-from .....traces.trace import Outcome, Trace, TraceMeta
+from .....traces.trace import Outcome, Trace, TraceMeta, setting_text
 from ....specs.explorer.states.layout import LayoutError, layout_of
 from ....specs.second_opinion.aliasing import may_differ
 from ..result import DivergenceGroup
@@ -503,10 +502,8 @@ def _first_steps(runs: Sequence[SpecRun], steps: int) -> Iterator[SpecRun]:
 
 
 def _options(size: Size) -> str:
-    words = []
-    for name, value in size.parameters.items():
-        words += ["--set", f"{name}={value if isinstance(value, Verbatim) else str(value).lower()}"]
-    return shlex.join(words)
+    assignments = (f"{name}={setting_text(value)}" for name, value in size.parameters.items())
+    return " ".join(f"--set {shlex.quote(assignment)}" for assignment in assignments)
 
 
 def _difference(instance: Instance, run: SpecRun) -> str:
