@@ -13,6 +13,7 @@ PARAMETER_ARITIES: Mapping[str, tuple[int, ...]] = {
     "SelectSeq": (0, 1),
     "FoldLeft": (2, 0, 0),
     "DotDiGraph": (0, 1, 1),
+    "CausalOrder": (0, 1, 1, 1),
 }
 """The primitives that take operators, which the declaration of a constant cannot say."""
 
@@ -38,7 +39,7 @@ _NAMES_BY_REASON = {
     "only Apalache gives it a value": "Gen",
     "only TLC's Java code gives it a value": (
         "Any AssertError TLCModelValue TLCFP TLCEvalDefinition ToJson ToJsonArray ToJsonObject "
-        "DotDiGraph SVGElemToString NodeOfRingNetwork NodesOfDirectedMultiGraph"
+        "DotDiGraph SVGElemToString NodeOfRingNetwork NodesOfDirectedMultiGraph CausalOrder"
     ),
 }
 
