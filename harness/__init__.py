@@ -8,11 +8,11 @@ from ..traces import Label, Setting
 from ..traces.partial_states import IGNORE, Named, any_of
 from ..traces.plain_values import plain
 from .adapter import Adapter, Control, NondeterministicStep, Session, StepRefused
-from .host import Host
 from .log_map import LogMap
 
 if TYPE_CHECKING:
     from .conformance import check_adapter
+    from .host import Host
     from .server_urls import postgres_url, redis_url
 
 __all__ = [
@@ -35,6 +35,7 @@ __all__ = [
 ]
 
 _LAZY = {
+    "Host": ".host",
     "check_adapter": ".conformance",
     "postgres_url": ".server_urls",
     "redis_url": ".server_urls",
@@ -42,7 +43,7 @@ _LAZY = {
 
 
 def __getattr__(name: str) -> Any:
-    """Import a function that needs asyncio when it is first asked for."""
+    """Import a name that needs asyncio or the scheduler when it is first asked for."""
     if name not in _LAZY:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(importlib.import_module(_LAZY[name], __name__), name)

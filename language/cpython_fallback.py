@@ -11,7 +11,6 @@ from ..support.escaping import plain
 from ..support.files import from_here
 from .base.diagnostics import Code, Diagnostic, DiagnosticSink, SpecErrors
 from .base.kinds import SourceSpan
-from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
 from .declare.processes import CURSOR, UNWINDING
@@ -130,6 +129,7 @@ def machine_of(
 
 
 def _require_meaning(machine: SpecMachine) -> None:
+    from .compiler.declarations.methods import check_methods
     from .cpython.guards import mutating_names
     from .cpython.reachable_code import COLLECTOR, span_in
 

@@ -13,7 +13,6 @@ from .base.caches import forget_globals
 from .base.diagnostics import Code, DiagnosticSink, SpecErrors
 from .base.sources import in_notebook
 from .base.stack import on_large_stack
-from .compiler.translation import build_ir
 from .declare.assumptions import Assumption
 from .declare.declarations import property_mark
 from .declare.flaws import needs_flaws, with_flaws
@@ -368,6 +367,20 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         _TranslationSource(ir, shape, found, request.translated, request),
         SpecArguments(request.spec, request.parameters, request.properties),
     )
+
+
+def build_ir(
+    shape: SpecSchema,
+    properties: _Properties,
+    sources: SourceCache,
+    sink: DiagnosticSink,
+    *,
+    followed: bool = False,
+) -> SpecIR:
+    """Run the compiler. It is slow to import, and only a class needs it."""
+    from .compiler import translation
+
+    return translation.build_ir(shape, properties, sources, sink, followed=followed)
 
 
 def _ranges_over_strings(ir: SpecIR) -> bool:

@@ -17,9 +17,8 @@ from ..support.files import from_here
 from .base.diagnostics import Code, CompilerObstacle, Diagnostic, DiagnosticSink
 from .base.kinds import SourceSpan
 from .base.stack import on_large_stack
-from .compiler.translation import build_ir
 from .declare.members import DeclarationError
-from .instance import Instance, properties_of
+from .instance import Instance, build_ir, properties_of
 from .ir.capacity import CapacityTable, OutOfCapacity
 from .outline import SpecOutline
 from .schema.shape import SpecSchema, shape_of

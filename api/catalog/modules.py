@@ -23,14 +23,13 @@ from ...language.tlaplus.instance import ModuleInstance, ModuleSource
 from ...support.errors import UsageError
 from ...support.files import from_here
 from ...support.omissions import SourceLine
-from ...support.suggestions import unknown
+from ...support.suggestions import suggestion, unknown
 from ...traces.trace import Setting
+from ..observer import notify
 from .manifest import InstanceEntry, Manifest, ManifestError, describes_a_model, load
 from .model import Model, Parameter
+from .projects import project_of
 from .properties import PropertyInfo
-
-SEARCH_PATH = "QUORATE_TLA_PATH"
-"""The environment variable with further folders of modules."""
 
 
 @dataclass(frozen=True)
@@ -69,7 +68,7 @@ class ModuleModel(Model):
     @property
     def origin(self) -> str:
         """See `Model`."""
-        return f"{self.source.path} with {self._cfg}"
+        return f"{self.source.path} with {self.source.cfg_file}"
 
     @property
     def fairness(self) -> Mapping[str, str]:
@@ -214,13 +213,15 @@ class ModuleModel(Model):
         entry = self.manifest.instance(name) if self.manifest else super().instance(name)
         if not self._has_configuration_of(entry):
             theirs = self._configuration_of(entry)
-            raise UsageError(f"the instance {name} has the configuration {theirs}, not {self._cfg}")
+            raise UsageError(f"the instance {name} is of {theirs}, not of {self.source.cfg_file}")
         return entry
 
     def for_instance(self, name: str | None, set_: Iterable[str] = ()) -> ModuleModel:
         """See `Model`."""
         parts = (text.partition("=") for text in set_)
-        given = {constant.strip(): value for constant, equals, value in parts if equals}
+        given = {
+            constant.strip(): value for constant, equals, value in parts if equals and constant
+        }
         if name is None or self.manifest is None:
             return replace(self, given={**self.given, **given}) if given else self
         entry = self.instance(name) if self.is_pinned else self.manifest.instance(name)
@@ -263,15 +264,11 @@ class ModuleModel(Model):
                 counts = {constant: theirs[constant] for constant in nodes.keys() & theirs}
                 yield replace(instance, parameters={**instance.parameters, **counts})
 
-    @property
-    def _cfg(self) -> Path:
-        return self.source.cfg or self.source.path.with_suffix(".cfg")
-
     def _configuration_of(self, entry: InstanceEntry) -> Path:
         return _configuration(self.source.path, self.manifest, entry)
 
     def _has_configuration_of(self, entry: InstanceEntry) -> bool:
-        return _is_same(self._configuration_of(entry), self._cfg)
+        return _is_same(self._configuration_of(entry), self.source.cfg_file)
 
     def _with(self, cfg: Path) -> ModuleModel:
         path = self.source.path
@@ -285,27 +282,34 @@ class ModuleModel(Model):
 
 
 def find_module(path: Path, cfg: str) -> ModuleModel:
-    """The model of a module, with the manifest beside it. Raises UsageError."""
+    """The model of a module, with its manifest if it has one. Raises UsageError."""
     _require_file(path)
+    own = (each for each in _manifests_near(path) if each.module and _is_same(each.module, path))
+    return module_model(path, cfg, next(own, None))
+
+
+def _manifests_near(path: Path) -> Iterator[Manifest]:
+    """The manifest beside a module, and then those of its project and of the current one."""
     beside = manifest_beside(path)
-    manifest = load(beside) if beside.is_file() and describes_a_model(beside) else None
-    is_about_it = manifest and manifest.module and _is_same(manifest.module, path)
-    return module_model(path, cfg, manifest if is_about_it else None)
+    if beside.is_file() and describes_a_model(beside):
+        yield load(beside)
+    for folder in dict.fromkeys((path.parent, Path())):
+        project = project_of(folder)
+        yield from project.manifests.values()
+        for problem in project.problems:
+            notify(f"warning: skipped in the search for the manifest of {path}: {problem}")
 
 
 def module_model(path: Path, cfg: str, manifest: Manifest | None) -> ModuleModel:
     """The model of a module. `cfg` is from its folder; the default is the first instance's."""
     _require_file(path)
-    folders = [
-        Path(folder) for folder in os.environ.get(SEARCH_PATH, "").split(os.pathsep) if folder
-    ]
-    source = ModuleSource(path, search_path=tuple(folders))
+    source = ModuleSource(path)
     if manifest is not None:
         own = [manifest.path.parent / folder for folder in manifest.module_path]
         for folder in own:
             if not os.path.isdir(folder):
                 raise ManifestError(f"{manifest.path}: [model] module_path: {folder} is no folder")
-        source = ModuleSource(path, None, (*own, *folders), manifest.kinds, manifest.grow)
+        source = ModuleSource(path, None, tuple(own), manifest.kinds, manifest.grow)
     model = ModuleModel(str(path), manifest, {}, source, is_pinned=bool(cfg))
     entries = manifest.instances if manifest else ()
     if cfg:
@@ -333,26 +337,33 @@ def _is_same(file: Path, other: Path) -> bool:
 
 def _require_file(path: Path) -> None:
     if not os.path.isfile(path):
-        raise UsageError(f"{path}: no such file")
+        others = [file.name for file in path.parent.glob("*") if file.suffix == path.suffix]
+        advice = suggestion(path.name, others) or "docs/from-tla.md says which files are read"
+        raise UsageError(f"{path}: no such file\n  help: {advice}")
 
 
 def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:
     """Raise ManifestError for a name in the manifest that the module lacks."""
     module = instance.specification.module
     actions = [action.name for action in instance.specification.actions]
-    # Another configuration may have other actions.
-    has_others = len({entry.cfg for entry in manifest.instances}) > 1
     for name in manifest.kinds:
-        if name not in actions and not (has_others and name in module.definitions):
+        if name not in actions and name not in _all_actions(manifest, instance.source):
             error = unknown(f"action of {module.name}", name, actions)
             raise ManifestError(f"{manifest.path}: [kinds]: {error}")
     for name in manifest.grow:
-        if name not in instance.parameters:
+        if name not in instance.parameters and name not in module.constants:
             error = unknown(f"constant of {module.name}", name, module.constants)
             raise ManifestError(f"{manifest.path}: [model] grow: {error}")
-        if isinstance(instance.source.defaults.get(name), bool | str):
+        if type(instance.source.defaults.get(name, instance.parameters.get(name))) is not int:
             problem = f"{name} is neither a number nor a set of model values"
             raise ManifestError(f"{manifest.path}: [model] grow: {problem}")
+
+
+def _all_actions(manifest: Manifest, source: ModuleSource) -> Iterator[str]:
+    """The actions of each instance, since configurations may have different ones."""
+    for entry in manifest.instances:
+        other = replace(source, cfg=_configuration(source.path, manifest, entry))
+        yield from (action.name for action in other.instance(entry.parameters).ir.actions)
 
 
 def _line(span: SourceSpan) -> SourceLine:

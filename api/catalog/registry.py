@@ -20,6 +20,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+import os
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.sources import class_file
 from ...language.cpython_fallback import under_cpython
@@ -291,6 +292,10 @@ def find(text: str, folder: Path = Path()) -> Model:
         return find_module(*files)
     if text.endswith(".toml"):
         return from_manifest(load(Path(text)))
+    if text.endswith(".cfg") and os.path.isfile(text):
+        module = Path(text).with_suffix(".tla")
+        words = module if module.is_file() else f"MODULE.tla --cfg {text}"
+        raise UsageError(f"{text} is a configuration: name its module, as in `{words}`")
     if ":" in text:
         return _from_code(text)
     if text.endswith(".py"):

@@ -129,7 +129,7 @@ def check(
         confirm=None if confirm is None else confirm_seconds(confirm),
         proposals_up_to=math.inf if propose_bounds else 0,
     )
-    require_options(engine, settings, limits)
+    require_options(engine, settings, limits, model)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
     report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)

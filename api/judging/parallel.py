@@ -117,6 +117,7 @@ def _prepare(*, code: bool) -> None:
     from ...checkers.specs.explorer import check  # noqa: F401
     from ...checkers.specs.explorer.jit.cache import say_if_closed
     from ...checkers.specs.explorer.jit.kernel_code import load_kernels
+    from ...language.compiler import translation  # noqa: F401
     from ...traces import itf  # noqa: F401
 
     if code:

@@ -73,6 +73,8 @@ def _surprises(report: CheckReport) -> list[str]:
         return []
     if report.model.manifest is None:  # the instance is a base's, whose results need not hold
         return []
+    if report.model.options and entry.view:  # Without its view, it has other states.
+        return []
     if report.result.verdict is Verdict.INCONCLUSIVE:  # the limit is reported instead
         return []
     if settings.partial_order is not entry.partial_order:

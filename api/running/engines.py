@@ -81,11 +81,13 @@ OF_STORES = "actors", "checkpoint", "checkpoint_every", "resume"
 """The limits that only the native explorer's stores can follow."""
 
 
-def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -> None:
+def require_options(engine: str, settings: CheckSettings, limits: CheckLimits, model: Model | None = None) -> None:
     """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
     if engine not in ENGINES:
         raise unknown("engine", engine, ENGINES)
     accepted = _ENGINES[engine].options.split()
+    if engine == PYTHON and model is not None and not model.classes:
+        accepted.append("--symmetry")  # A module brings its own.
     asked = settings.given
     switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
     given = []
@@ -213,10 +215,11 @@ def _python(job: _EngineInputs) -> CheckResult:
         announce=job.progress.tell,
     )
     is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
-    why = "the spec runs under CPython"
+    why = f"the spec runs under {job.instance.interpreter}"
+    obstacle = why if job.model.classes else "the configuration has no SYMMETRY that renames anything"
     return replace(
         result,
-        symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry and not is_reduced else (),
+        symmetry_obstacles=(SymmetryObstacle(obstacle),) if settings.symmetry and not is_reduced else (),
         unskipped=why if settings.partial_order else "",
     )
 

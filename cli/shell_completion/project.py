@@ -6,8 +6,10 @@ import ast
 import contextlib
 from pathlib import Path
 
+from ...api.catalog.loading import split_module
 from ...api.catalog.manifest import Manifest, load
 from ...api.catalog.projects import project_of
+from ...language.base.diagnostics import SpecErrors
 from ...language.declare.flaws import manifest_beside
 from ...support.errors import UsageError
 from ...support.files import read_python
@@ -23,10 +25,15 @@ def models() -> Words:
 
 
 def names(model: str) -> ModelCompletions:
-    """The names of a model of the project, or of `file.py` or `file.py:Class`."""
+    """The names of a model of the project, or of `file.py` or `file.py:Class`, or a module."""
+    if (named := split_module(model)) is not None:
+        module = named[0].expanduser()
+        return _of_module(module, named[1], _beside(module, ""))
     place, _, spec = model.partition(":")
     files = [Path(place).expanduser()] if place.endswith(".py") else []
     manifest = _beside(files[0], spec) if files else project_of(Path()).manifests.get(model)
+    if manifest is not None and manifest.module is not None:
+        return _of_module(manifest.module, "", manifest)
     found = ModelCompletions.of(manifest)
     if manifest is not None:
         modules = (one.partition(":")[0] for one in (manifest.spec, manifest.flawed) if one)
@@ -38,9 +45,28 @@ def names(model: str) -> ModelCompletions:
     return found
 
 
+def _of_module(module: Path, cfg: str, manifest: Manifest | None) -> ModelCompletions:
+    from ...language.tlaplus.modules.finding import text_of
+    from ...language.tlaplus.syntax.configuration import parse_configuration
+
+    found = ModelCompletions.of(manifest)
+    file = module.parent / cfg if cfg else module.with_suffix(".cfg")
+    with contextlib.suppress(SpecErrors):  # It is being edited.
+        configuration = parse_configuration(text_of(file), str(file))
+        for entry in configuration.assignments:
+            found.add_setting(entry.name, "")
+        for keyword in ("INVARIANT", "PROPERTY"):
+            found.properties.update(
+                {head.name: "" for head in configuration.names.get(keyword, ())}
+            )
+    return found
+
+
 def _beside(file: Path, spec: str) -> Manifest | None:
     with contextlib.suppress(UsageError):
         manifest = load(manifest_beside(file))
+        if manifest.module is not None:
+            return manifest if manifest.module == file else None
         module, _, name = manifest.spec.partition(":")
         if module.rpartition(".")[2] == file.stem and spec in ("", name):
             return manifest

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
@@ -14,14 +15,16 @@ from ..instance import Instance
 from ..ir import nodes
 from ..outline import OBJECT, UNSEEN, SpecOutline, UncompiledProperty
 from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
+from .core.order import ValueOrder
 from .core.specification import ConfiguredModule, Specification
-from .core.terms import Literal
 from .core.values import ModelValue, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.specifying import specification_of
+from .modules.finding import text_of
 from .modules.reading import read_module
 from .semantics import ModuleSemantics
+from .syntax.configuration import Assignment, parse_configuration
 
 if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
@@ -49,25 +52,42 @@ class ModuleSource:
     def _configured(self) -> ConfiguredModule:
         return read_module(self.path, self.cfg, {}, self.search_path)
 
+    @property
+    def cfg_file(self) -> Path:
+        """The configuration."""
+        return self.cfg or self.path.with_suffix(".cfg")
+
+    @cached_property
+    def _assignments(self) -> list[Assignment]:
+        """The configuration's entries. They need not be complete, since parameters add to them."""
+        if not os.path.exists(self.cfg_file):  # The reader says so.
+            return []
+        return parse_configuration(text_of(self.cfg_file), str(self.cfg_file)).assignments
+
+    @cached_property
+    def _words(self) -> list[str]:
+        """The model values and strings of the configuration, as they are written."""
+        return [word for entry in self._assignments for word in entry.words]
+
     @cached_property
     def constants(self) -> dict[str, Value]:
         """The values that the configuration assigns, and those of the growing constants."""
-        assigned = {
-            name: definition.body.value
-            for name, definition in self._configured.constants.items()
-            if isinstance(definition.body, Literal)
-        }
+        entries = [entry for entry in self._assignments if not (entry.arguments or entry.module)]
+        replaced = {entry.name for entry in entries if entry.replacement}
+        assigned = {entry.name: entry.value for entry in entries if entry.name not in replaced}
         assigned |= {name: self._evaluated(name) for name in self.growing if name not in assigned}
         return {n: value for n, value in assigned.items() if value not in (None, ModelValue(n))}
 
     @cached_property
     def defaults(self) -> dict[str, Setting]:
         """The `constants` as parameters."""
-        order = self._configured.order
+        order = ValueOrder(self._words)
         return {name: setting_of(value, order) for name, value in self.constants.items()}
 
     def _evaluated(self, name: str) -> Value | None:
-        """The value of a constant, if it has a small one."""
+        """The value of a constant that is replaced with a definition, if it has a small one."""
+        if all(entry.name != name for entry in self._assignments):
+            return None
         definition = self._configured.constants.get(name)
         if definition is None or definition.parameters:
             return None
@@ -89,9 +109,9 @@ class ModuleSource:
             return str(setting)
         value = self.constants[name] if name in self.constants else self._evaluated(name)
         if is_node_set(value):
-            order = self._configured.order
+            order = ValueOrder(self._words)
             members = [member.name for member in order.sorted(value or ())]
-            return resized(name, members, setting, members)
+            return resized(name, members, setting, {*self._words, *members})
         if type(value) is frozenset:
             raise UsageError(
                 f"{name}={setting}: only a set of model values is given by its size; "
@@ -103,9 +123,9 @@ class ModuleSource:
         """The instance with some constants overridden. Raises UsageError, SpecErrors."""
         overrides = self.overrides(parameters or {})
         texts = {name: self._override_text(name, value) for name, value in overrides.items()}
-        module = self._configured
-        if texts:
-            module = read_module(self.path, self.cfg, texts, self.search_path)
+        module = (
+            read_module(self.path, self.cfg, texts, self.search_path) if texts else self._configured
+        )
         evaluator = Evaluator(module)
         specification = specification_of(module, evaluator)
         if not self.uses_view:

@@ -100,7 +100,7 @@ def outline_of(model: Model) -> tuple[DesignOutline, DefinitionReader]:
     for cls in reader.classes:
         for fields in reader.definitions[reader.symbol(cls)].types:
             outline.declarations[f"class {cls.__qualname__}"] = fields
-    outline.instances = {entry.name: _instance(model, entry) for entry in model.instances}
+    outline.instances = {entry.name: instance_outline(model, entry) for entry in model.instances}
     kinds = {name: parameter.kind for name, parameter in model.parameters.items()}
     outline.node_sets = frozenset(name for name in kinds if kinds[name] == "nodes")
     outline.constants = frozenset(
@@ -193,7 +193,8 @@ def _claim(
     return ClaimOutline(whole, symbol, mark, sentence, model.is_witness(name), tuple(assumed))
 
 
-def _instance(model: Model, entry: InstanceEntry) -> InstanceOutline:
+def instance_outline(model: Model, entry: InstanceEntry) -> InstanceOutline:
+    """The outline of an instance. Raises UsageError, SpecErrors."""
     settings = resolve_settings(model, instance=entry.name)
     claims = list(model.properties if settings.properties is None else settings.properties)
     if settings.deadlock:

@@ -11,7 +11,7 @@ from ....reports.contents import OldClaimResult, OldClaimVerdict, PromiseChange
 from ....traces.trace import Setting
 from ...catalog.settings import assignments
 from .differences import OutlineComparison
-from .outline import InstanceOutline
+from .outline import DesignOutline, InstanceOutline
 from .step_checks import CheckChange, CheckKind
 from .trials import ClaimTrials, TrialBounds, undecided
 
@@ -70,7 +70,7 @@ class PromiseReview:
                 )
         yield from self._assertions()
         yield from bounds
-        yield from self._beside_claims()
+        yield from beside_claims(self._old, self._new)
 
     def _bounds(self, rechecks: list[_Recheck]) -> Iterator[PromiseChange]:
         """Yield the new and edited bounds. A claim that fails within the old ones is marked."""
@@ -269,25 +269,26 @@ class PromiseReview:
         is_failure = result.verdict is OldClaimVerdict.FAILS
         return replace(result, reason=reason) if is_failure else undecided(reason)
 
-    def _beside_claims(self) -> Iterator[PromiseChange]:
-        """Yield the promises that only the manifest makes."""
-        model = self._new.manifest.name
-        for name in self._old.manifest.inductive:
-            if name in self._new.claims and name not in self._new.manifest.inductive:
-                yield PromiseChange(model, "promise", name, "is no longer proved by induction")
-        for name, instance in self._old.instances.items():
-            now = self._new.instances.get(name)
-            if instance.entry.flaws and instance.entry.violates and now and not now.entry.violates:
-                happened = f"is no longer expected to break {instance.entry.violates}"
-                yield PromiseChange(model, "instance", name, happened)
-        present = {code.name: code for code in self._new.manifest.implementations}
-        for old in self._old.manifest.implementations:
-            new = present.get(old.name)
-            if new is None or (old.fast and not new.fast):
-                happened = "is now tested only with --slow" if new else "is no longer tested"
-                yield PromiseChange(model, "code", old.name, happened)
-            elif (new.because and not old.because) or new.mistakes.keys() - old.mistakes.keys():
-                yield PromiseChange(model, "code", old.name, "is now expected to have a bug")
+
+def beside_claims(before: DesignOutline, today: DesignOutline) -> Iterator[PromiseChange]:
+    """Yield the promises that only the manifest makes."""
+    model = today.manifest.name
+    for name in before.manifest.inductive:
+        if name in today.claims and name not in today.manifest.inductive:
+            yield PromiseChange(model, "promise", name, "is no longer proved by induction")
+    for name, instance in before.instances.items():
+        now = today.instances.get(name)
+        if instance.entry.flaws and instance.entry.violates and now and not now.entry.violates:
+            happened = f"is no longer expected to break {instance.entry.violates}"
+            yield PromiseChange(model, "instance", name, happened)
+    present = {code.name: code for code in today.manifest.implementations}
+    for old in before.manifest.implementations:
+        new = present.get(old.name)
+        if new is None or (old.fast and not new.fast):
+            happened = "is now tested only with --slow" if new else "is no longer tested"
+            yield PromiseChange(model, "code", old.name, happened)
+        elif (new.because and not old.because) or new.mistakes.keys() - old.mistakes.keys():
+            yield PromiseChange(model, "code", old.name, "is now expected to have a bug")
 
 
 def _gravest(results: list[OldClaimResult]) -> OldClaimResult:

@@ -59,6 +59,10 @@ def _workers(configuration: CiConfiguration) -> int:
 
 def _outline(manifest: Manifest) -> DesignOutline:
     try:
+        if manifest.module is not None:
+            from .modules import module_outline
+
+            return module_outline(manifest)
         return outline_of(from_manifest(manifest))[0]
     except (UsageError, SpecErrors, BadReferenceError) as error:
         return DesignOutline(manifest, problem=str(error))
@@ -132,6 +136,10 @@ def _reviewed(pair: _Pair, configuration: CiConfiguration, deadline: Deadline) -
     if old.problem:
         return old.problem
     try:
+        if manifest.module or old.manifest.module:
+            from .modules import review_module
+
+            return review_module(old, manifest, configuration, deadline)
         model = from_manifest(manifest)
         new, reader = outline_of(model)
     except (UsageError, SpecErrors, BadReferenceError) as error:

@@ -90,7 +90,7 @@ class ClaimTrials:
                 model = self.transplanter.with_constraints(model, self.constraints)
             # A search ends at its first violation.
             while left := [name for name in names if name not in found]:
-                found |= _results(self._search(model, left, bounds), left)
+                found |= results_of(self._search(model, left, bounds), left)
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             reason = error.diagnostics[0].message if isinstance(error, SpecErrors) else error
             found = dict.fromkeys(names, undecided(reason)) | found
@@ -118,7 +118,7 @@ class ClaimTrials:
         return run(model, settings, limits=limits, trace_dir=self.folder, quiet=True)
 
 
-def _results(report: CheckReport, names: Sequence[str]) -> dict[str, OldClaimResult]:
+def results_of(report: CheckReport, names: Sequence[str]) -> dict[str, OldClaimResult]:
     """The claims that a search shows to fail or, if there are none, the results of all."""
     result = report.result
     failed = {

@@ -90,7 +90,8 @@ class ModuleFinder:
     def _searched(self, head: tree.Declared) -> ModuleSource:
         for folder in self._folders:
             path = folder / f"{head.name}.tla"
-            if os.path.isfile(path):
+            # The folder is listed, so that `--watch` notices a module that comes to hide another.
+            if path in folder.glob("*.tla"):
                 source = _loaded(path)
                 if source.name != head.name:
                     message = f"the module in {path.name} is called {source.name}"
