@@ -11,6 +11,7 @@ import dataclasses
 import difflib
 import functools
 import inspect
+import os
 import sys
 import typing
 from collections.abc import Callable, Iterable, Mapping
@@ -20,7 +21,6 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-import os
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.sources import class_file
 from ...language.cpython_fallback import under_cpython

@@ -81,7 +81,9 @@ OF_STORES = "actors", "checkpoint", "checkpoint_every", "resume"
 """The limits that only the native explorer's stores can follow."""
 
 
-def require_options(engine: str, settings: CheckSettings, limits: CheckLimits, model: Model | None = None) -> None:
+def require_options(
+    engine: str, settings: CheckSettings, limits: CheckLimits, model: Model | None = None
+) -> None:
     """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
     if engine not in ENGINES:
         raise unknown("engine", engine, ENGINES)
@@ -216,10 +218,14 @@ def _python(job: _EngineInputs) -> CheckResult:
     )
     is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
     why = f"the spec runs under {job.instance.interpreter}"
-    obstacle = why if job.model.classes else "the configuration has no SYMMETRY that renames anything"
+    obstacle = (
+        why if job.model.classes else "the configuration has no SYMMETRY that renames anything"
+    )
     return replace(
         result,
-        symmetry_obstacles=(SymmetryObstacle(obstacle),) if settings.symmetry and not is_reduced else (),
+        symmetry_obstacles=(SymmetryObstacle(obstacle),)
+        if settings.symmetry and not is_reduced
+        else (),
         unskipped=why if settings.partial_order else "",
     )
 
