@@ -178,6 +178,14 @@ def syntax_nodes(tree: ast.Module) -> tuple[ast.AST, ...]:
 
 def _source_line(span: SourceSpan) -> str | None:
     try:
-        return lines_of(read_source(span.file))[span.line - 1]
-    except (OSError, UnicodeDecodeError, SyntaxError, IndexError):
+        return lines_of(_shown_source(span.file))[span.line - 1]
+    except (OSError, SyntaxError, IndexError):
         return None
+
+
+def _shown_source(path: str) -> str:
+    try:
+        return read_source(path)
+    except UnicodeDecodeError:  # A module of TLA+ may have any bytes in its comments.
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            return file.read()

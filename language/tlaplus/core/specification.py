@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
 from .order import ValueOrder
 from .terms import Definition, Name, Term, Variable
@@ -29,6 +30,7 @@ class ConfiguredModule:
     definitions: Mapping[str, Definition]
     assumptions: tuple[Term, ...]
     term_of: Callable[[str], Term]
+    warnings: tuple[Diagnostic, ...] = ()
     specification: Definition | None = None
     init: Definition | None = None
     next: Definition | None = None

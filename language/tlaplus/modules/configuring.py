@@ -8,6 +8,7 @@ from ....support.suggestions import suggestion
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ..core import terms
 from ..core.terms import Definition, Name, Term
+from ..core.values import ModelValue
 from ..syntax.configuration import KEYWORDS, Assignment
 from ..syntax.errors import error
 from ..syntax.tree import Declared
@@ -90,7 +91,11 @@ def _targets(resolution: Resolution, entry: Assignment) -> list[Defined]:
         module = modules[entry.module.name]
     meaning = meaning_in(module.scope, entry.name)
     if meaning is None and entry.replacement is None:
-        return []  # This is how a configuration declares a model value.
+        if not isinstance(entry.value, ModelValue):  # `a = a` only declares a model value.
+            message = f"this has no effect: {module.source.name} has no constant `{entry.name}`"
+            advice = suggestion(entry.name, module.scope)
+            resolution.warnings.append(Diagnostic(Code.NAME, message, entry.span, advice))
+        return []
     if not isinstance(meaning, Defined):
         message = f"{module.source.name} has no constant or definition `{entry.name}`"
         advice = suggestion(entry.name, module.scope.keys() - {entry.name})

@@ -137,9 +137,7 @@ class ExpressionResolver(ABC):
                 fields = [(name, self.term(value)) for name, value in node.fields]
                 return terms.Record(tuple(fields), node.is_set, node.span)
             case tree.Case():
-                arms = [(self.term(guard), self.term(result)) for guard, result in node.arms]
-                other = None if node.other is None else self.term(node.other)
-                return terms.Case(tuple(arms), other, node.span)
+                return self._case(node)
             case tree.Let():
                 return self.let(node)
             case tree.Selection():
@@ -280,6 +278,14 @@ class ExpressionResolver(ABC):
         body = self.term(node.body)
         self.restore(mark)
         return terms.Binding(node.binder, tuple(bounds), body, node.span)
+
+    def _case(self, node: tree.Case) -> Term:
+        arms = [(self.term(guard), self.term(result)) for guard, result in node.arms]
+        other = None if node.other is None else self.term(node.other)
+        term = terms.Case(tuple(arms), other, node.span)
+        if node.is_if:
+            self._notation.conditionals.add(term)
+        return term
 
     def _except(self, node: tree.Except) -> Term:
         function = self.term(node.function)

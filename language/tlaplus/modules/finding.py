@@ -10,7 +10,8 @@ from functools import cache
 from pathlib import Path
 
 from ....support.suggestions import brief, suggestion
-from ...base.diagnostics import Code
+from ...base.diagnostics import Code, Diagnostic
+from ..library.index import module_paths
 from ..syntax import tree
 from ..syntax.errors import error
 from ..syntax.parsing import HEADER, parse_module
@@ -18,16 +19,16 @@ from ..syntax.tokens import Token
 from . import standard
 
 PATH_VARIABLE = "QUORATE_TLA_PATH"
-LIBRARY = Path(__file__).parent.parent / "library"
 MAX_MEGABYTES = 8
 
 
 @dataclass(eq=False)
-class ModuleSource:
+class ModuleFile:
     """A parsed module, with the text of its whole file."""
 
     module: tree.Module
     tokens: list[Token]
+    warnings: list[Diagnostic]
     text: str
     path: Path
     is_library: bool = False
@@ -63,10 +64,13 @@ def definitions_of(module: tree.Module) -> dict[str, tree.Declared]:
     return {head.name: head for head in heads}
 
 
-def _loaded(path: Path, start: int = 0, is_library: bool = False) -> ModuleSource:
+def _loaded(path: Path, start: int = 0, is_library: bool = False) -> ModuleFile:
     text = text_of(path)
     parsed = parse_module(text, str(path), start)
-    return ModuleSource(parsed.module, parsed.tokens, text, path, is_library)
+    if not is_library and os.path.exists(compiled := path.with_suffix(".class")):
+        message = f"{compiled.name} is not run: the definitions of this module are used instead"
+        parsed.warnings.append(Diagnostic(Code.IMPORT, message, parsed.module.head.span))
+    return ModuleFile(parsed.module, parsed.tokens, parsed.warnings, text, path, is_library)
 
 
 class ModuleFinder:
@@ -78,7 +82,7 @@ class ModuleFinder:
         self.root = _loaded(root)
         self.sources = {self.root.name: self.root}
 
-    def find(self, head: tree.Declared, user: ModuleSource) -> ModuleSource:
+    def find(self, head: tree.Declared, user: ModuleFile) -> ModuleFile:
         """The module that `user` names. Our library uses only its own modules."""
         is_ours = user.is_library or head.name in standard.NUMBERS
         if is_ours and (source := self.in_library(head.name)):
@@ -87,7 +91,7 @@ class ModuleFinder:
             self.sources[head.name] = self._searched(head)
         return self.sources[head.name]
 
-    def _searched(self, head: tree.Declared) -> ModuleSource:
+    def _searched(self, head: tree.Declared) -> ModuleFile:
         for folder in self._folders:
             path = folder / f"{head.name}.tla"
             # The folder is listed, so that `--watch` notices a module that comes to hide another.
@@ -103,29 +107,31 @@ class ModuleFinder:
                 return _loaded(self.root.path, header.start())
         if ours := self.in_library(head.name):
             return ours
-        known = [path.stem for folder in (*self._folders, LIBRARY) for path in folder.glob("*.tla")]
+        known = [path.stem for folder in self._folders for path in folder.glob("*.tla")]
         name = brief(head.name)
         advice = f"put {name}.tla beside {self.root.path.name}, or its folder in {PATH_VARIABLE}"
-        if close := suggestion(name, known, cutoff=0.8):
+        if close := suggestion(name, [*known, *module_paths()], cutoff=0.8):
             advice = f"{close} If not, {advice}"
         raise error(Code.IMPORT, f"cannot find the module {name}", head.span, advice)
 
     @staticmethod
     @cache
-    def in_library(name: str) -> ModuleSource | None:
+    def in_library(name: str) -> ModuleFile | None:
         """Our module of a name."""
-        path = LIBRARY / f"{name}.tla"
-        return _loaded(path, is_library=True) if os.path.isfile(path) else None
+        path = module_paths().get(name)
+        return _loaded(path, is_library=True) if path else None
 
     def library_module_with(self, name: str) -> str | None:
         """The module of our library that defines a name. Standard modules come first."""
-        for module in (*standard.MODULES, *sorted(path.stem for path in LIBRARY.glob("*.tla"))):
+        for module in (*standard.MODULES, *module_paths()):
+            if name not in text_of(module_paths()[module]):  # This saves parsing all of them.
+                continue
             source = self.in_library(module)
             if source is not None and name in definitions_of(source.module):
                 return module
         return None
 
-    def has_parameters(self, source: ModuleSource) -> bool:
+    def has_parameters(self, source: ModuleFile) -> bool:
         """True if a module, or one that it extends, declares constants or variables."""
         reached = [source]
         for current in reached:

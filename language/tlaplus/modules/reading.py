@@ -18,6 +18,8 @@ from ..syntax.parsing import parse_expression
 from .configuring import apply_assignments, meaning_in, named_definition
 from .finding import ModuleFinder, text_of
 from .interning import interned_names
+from .levels import require_levels
+from .pluscal import require_translations
 from .recursion import mark_recursive
 from .resolving import Resolution
 from .scope import Defined
@@ -36,21 +38,33 @@ def read_module(
     """
     finder = ModuleFinder(Path(path), search_path)
     cfg_path = Path(path).with_suffix(".cfg") if cfg is None else Path(cfg)
-    with deep_stack():
-        if not os.path.exists(cfg_path):
-            Resolution(finder)  # The mistakes of the module come first.
-            raise _no_configuration(cfg_path)
-        configuration = parse_configuration(text_of(cfg_path), str(cfg_path))
-        settings = [_setting(name, text) for name, text in (overrides or {}).items()]
-        assignments = _overridden(configuration.assignments, settings)
-        configuration.assignments = assignments
-        targets = dict.fromkeys(entry.name.rpartition("!")[2] for entry in assignments)
-        resolution = Resolution(finder, targets)
-        for setting in settings:
-            _require_known(resolution, setting)
-        apply_assignments(resolution, assignments)
-        mark_recursive(resolution.cycle_candidates)
-        return _configured(resolution, configuration, cfg_path)
+    try:
+        with deep_stack():
+            module = _read(finder, cfg_path, overrides or {})
+    except SpecErrors as errors:
+        if errors.diagnostics[0].code in (Code.NAME, Code.SOURCE, Code.DECLARATION):
+            require_translations(finder.sources.values())
+        raise
+    if not module.variables:
+        require_translations([finder.root])
+    return module
+
+
+def _read(finder: ModuleFinder, cfg: Path, overrides: Mapping[str, str]) -> ConfiguredModule:
+    if not os.path.exists(cfg):
+        Resolution(finder)  # The mistakes of the module come first.
+        raise _no_configuration(cfg)
+    configuration = parse_configuration(text_of(cfg), str(cfg))
+    settings = [_setting(name, text) for name, text in overrides.items()]
+    assignments = configuration.assignments = _overridden(configuration.assignments, settings)
+    targets = dict.fromkeys(entry.name.rpartition("!")[2] for entry in assignments)
+    resolution = Resolution(finder, targets)
+    require_levels(defined.definition for defined in resolution.defined)
+    for setting in settings:
+        _require_known(resolution, setting)
+    apply_assignments(resolution, assignments)
+    mark_recursive(resolution.cycle_candidates)
+    return _configured(resolution, configuration, cfg)
 
 
 def _no_configuration(path: Path) -> SpecErrors:
@@ -101,11 +115,13 @@ def _configured(
         return next(iter(several(keyword)), None)
 
     root = resolution.root
-    paths = [source.path for source in resolution.finder.sources.values() if not source.is_library]
+    sources = [source for source in resolution.finder.sources.values() if not source.is_library]
+    paths = [source.path for source in sources]
+    warnings = [warning for source in sources for warning in source.warnings]
     return ConfiguredModule(
         name=root.source.name,
         files=tuple(dict.fromkeys([*paths, cfg])),
-        order=ValueOrder(interned_names(resolution, configuration.assignments)),
+        order=ValueOrder(interned_names(resolution.finder, configuration.assignments)),
         variables=tuple(resolution.variables),
         constants=resolution.constants,
         definitions={
@@ -115,6 +131,7 @@ def _configured(
         },
         assumptions=tuple(root.assumptions),
         term_of=partial(_term_of, resolution),
+        warnings=tuple(dict.fromkeys(warnings + resolution.warnings)),
         specification=single("SPECIFICATION"),
         init=single("INIT"),
         next=single("NEXT"),

@@ -13,11 +13,12 @@ from ...base.kinds import SourceSpan
 from ..core import terms
 from ..core.terms import Definition, Name, Term
 from ..core.values import FALSE
+from ..library.index import PARAMETER_ARITIES
 from ..syntax import tree
 from ..syntax.errors import error
 from . import standard
 from .expressions import ExpressionResolver, fresh_names, passed_on
-from .finding import ModuleFinder, ModuleSource, definitions_of
+from .finding import ModuleFile, ModuleFinder, definitions_of
 from .scope import (
     Defined,
     Meaning,
@@ -28,6 +29,7 @@ from .scope import (
     arguments_text,
     arities_of,
     is_from_library,
+    place_of,
 )
 
 MAX_MODULE_DEPTH = 100
@@ -54,7 +56,7 @@ class Instantiation:
 class Submodule(NamedTuple):
     """A module within another, with the names that are visible where it stands."""
 
-    source: ModuleSource
+    source: ModuleFile
     scope: dict[str, Meaning]
     siblings: dict[str, Submodule]
 
@@ -62,8 +64,7 @@ class Submodule(NamedTuple):
 class Resolution:
     """All that the modules of a spec define. A configuration may replace the `targets`.
 
-    `modules` are in the order in which they were finished. Every cycle of calls passes one of the
-    `cycle_candidates`.
+    Every cycle of calls passes one of the `cycle_candidates`.
     """
 
     def __init__(self, finder: ModuleFinder, targets: Collection[str] = ()) -> None:
@@ -75,6 +76,7 @@ class Resolution:
         self.defined: list[Defined] = []
         self.cycle_candidates: list[Definition] = []
         self.modules: list[ModuleResolver] = []
+        self.warnings: list[Diagnostic] = []
         self._unfinished: list[tree.Declared] = []
         self._outermost = Instantiation(self._declare)
         self.root = self.resolved(finder.root, self._outermost, finder.root.module.head.span)
@@ -92,7 +94,7 @@ class Resolution:
         return self.defined[-1]
 
     def resolved(
-        self, found: ModuleSource | Submodule, instantiation: Instantiation, span: SourceSpan
+        self, found: ModuleFile | Submodule, instantiation: Instantiation, span: SourceSpan
     ) -> ModuleResolver:
         """A module as part of an instantiation. It is named at `span`."""
         source = found.source if isinstance(found, Submodule) else found
@@ -107,8 +109,10 @@ class Resolution:
             resolver.scope.update(found.scope)
             resolver.submodules.update(found.siblings)
         self._unfinished.append(head)
-        resolver.resolve()
-        self._unfinished.pop()
+        try:
+            resolver.resolve()
+        finally:
+            self._unfinished.pop()
         self.modules.append(resolver)
         instantiation.modules[head.span] = resolver
         return resolver
@@ -129,7 +133,7 @@ class ModuleResolver(ExpressionResolver):
     """Resolves one module. Its constants and variables are `parameters`, and not `exports`."""
 
     def __init__(
-        self, resolution: Resolution, source: ModuleSource, instantiation: Instantiation
+        self, resolution: Resolution, source: ModuleFile, instantiation: Instantiation
     ) -> None:
         super().__init__(resolution.notation, source.name if source.is_library else "")
         self.source = source
@@ -138,7 +142,7 @@ class ModuleResolver(ExpressionResolver):
         self.submodules: dict[str, Submodule] = {}
         self.assumptions: list[Term] = []
         self.copies = instantiation.copies
-        self.depth = instantiation.depth
+        self.depth = self._module_depth = instantiation.depth
         self._resolution = resolution
         self._within = instantiation
         self._announced: dict[str, Defined] = {}
@@ -148,7 +152,9 @@ class ModuleResolver(ExpressionResolver):
         for head in self.source.module.extends:
             base = self._module(head, self._within)
             self.exports.update(self._import(base.exports, head))
-            self.parameters.update(self._import(base.parameters, head))
+            self._import(base.parameters, head)
+            self.scope.update(base.parameters)
+            self.parameters.update(base.parameters)
             self.submodules.update(base.submodules)
             self.assumptions = list(dict.fromkeys(self.assumptions + base.assumptions))
         for unit in self.source.module.units:
@@ -170,6 +176,9 @@ class ModuleResolver(ExpressionResolver):
             elif type(earlier) is not type(meaning) or arities_of(earlier) != arities_of(meaning):
                 message = f"{module.name} has a `{name}`, which already means something else here"
                 raise error(Code.DECLARATION, message, module.span, "rename one of the two")
+            elif place_of(earlier) != place_of(meaning):
+                message = f"the `{name}` of {module.name} is hidden by an earlier one of that name"
+                self._resolution.warnings.append(Diagnostic(Code.DECLARATION, message, module.span))
         return {name: self.scope[name] for name in meanings}
 
     def _unit(self, unit: tree.Unit) -> None:
@@ -200,7 +209,7 @@ class ModuleResolver(ExpressionResolver):
             self.parameters[head.name] = meaning
 
     def _primitive(self, head: tree.Declared) -> Primitive:
-        arities = standard.HIGHER_ORDER.get(head.name, (0,) * head.arity)
+        arities = PARAMETER_ARITIES.get(head.name, (0,) * head.arity)
         if head.name not in self._resolution.targets:
             return Primitive(head.name, arities)
         wrapper = self._new(head.name, head.span, arities)
@@ -325,10 +334,19 @@ class ModuleResolver(ExpressionResolver):
         if self.library or not standard.is_overridden(self.source.name, head.name):
             return None
         source = self._resolution.finder.in_library(self.source.name)
-        if source is None or head.name in self._announced:
+        if source is None or self.depth > self._module_depth:
             return None
         ours = self._resolution.resolved(source, self._within, head.span).exports.get(head.name)
-        return ours if ours is not None and arities_of(ours) == arities else None
+        if ours is None or arities_of(ours) != arities or head.name in self._announced:
+            return None
+        if source.name not in standard.MODULES:
+            message = (
+                f"Quorate uses its own version of each operator that TLC replaces in {source.name}"
+            )
+            advice = "if this is no copy of that community module, rename it"
+            span = self.source.module.head.span
+            self._resolution.warnings.append(Diagnostic(Code.IMPORT, message, span, advice))
+        return ours
 
     def let(self, node: tree.Let) -> Term:
         """The term of a `LET`."""

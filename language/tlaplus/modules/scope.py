@@ -63,6 +63,7 @@ class Notation:
     """How terms were written, as far as a selector such as `Inv!2` depends on it."""
 
     chains: set[Term] = field(default_factory=set)
+    conditionals: set[Term] = field(default_factory=set)
     labels: dict[tuple[Term, str], tuple[Name, ...]] = field(default_factory=dict)
 
 

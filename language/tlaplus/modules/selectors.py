@@ -74,8 +74,8 @@ class _Descent:
                 return term.arguments
             case terms.Call() if "!" not in term.definition.name:
                 return term.arguments
-            case terms.Case(((condition, result),), other) if other is not None:
-                return condition, result, other
+            case terms.Case() if term in self.notation.conditionals:
+                return list(terms.subterms(term))
             case terms.Binding():
                 return list(dict.fromkeys(bound.domain for bound in term.bounds if bound.domain))
             case terms.Let():

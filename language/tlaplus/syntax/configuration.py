@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ from .operators import OPERATORS
 from .tokens import END, NAME, NUMBER, STRING, tokenize
 from .tree import Declared
 
+_SECTION = re.compile(r"^----+ *CONFIG +\w+ *----+", re.MULTILINE)
 _SINGLE = ("SPECIFICATION", "INIT", "NEXT", "SYMMETRY", "VIEW", "ALIAS")
 _PLURALS = {
     "CONSTANTS": "CONSTANT",
@@ -57,7 +59,13 @@ class Configuration:
 
 
 def parse_configuration(text: str, file: str) -> Configuration:
-    """Parse the text of a `.cfg` file. Raises SpecErrors."""
+    """Parse the text of a `.cfg` file. Raises SpecErrors.
+
+    The file of a module may have one after it, from `---- CONFIG Name ----` to `====`.
+    """
+    if section := _SECTION.search(text):
+        lines_before = text.count("\n", 0, section.end())
+        text = "\n" * lines_before + text[section.end() :].partition("\n====")[0]
     with deep_stack():
         return _ConfigurationParser(text, file).statements()
 

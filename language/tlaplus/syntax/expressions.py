@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ...base.diagnostics import Code, SpecErrors
+from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ..core.terms import Binder
 from . import tree
 from .cursor import TokenCursor
@@ -27,7 +27,10 @@ _ADVICE = {
 class ExpressionParser(TokenCursor):
     """Parses by precedence. An item of a list ends at a token that is not right of its bullet."""
 
-    _bullet = _NO_BULLET
+    def __init__(self, tokens: list[Token], file: str) -> None:
+        super().__init__(tokens, file)
+        self.warnings: list[Diagnostic] = []
+        self._bullet = _NO_BULLET
 
     def unexpected(self, wanted: str, advice: str = "") -> SpecErrors:
         """The error for the next token, with its likely cause."""
@@ -52,6 +55,8 @@ class ExpressionParser(TokenCursor):
             operator = _AFTER_OPERAND.get(kind)
             if operator is None or (left is not None and self._binds_first(left, operator)):
                 break
+            if kind in BULLETS:
+                self._warn_if_beside(self._bullet)
             self.take()
             if kind in POSTFIX:
                 result = Use(kind, (result,), self.span_from(first))
@@ -64,6 +69,14 @@ class ExpressionParser(TokenCursor):
                 result = Use(kind, (result, self.expression(operator)), self.span_from(first))
         self.depth -= 1
         return result
+
+    def _warn_if_beside(self, bullet: Token) -> None:
+        """Warn of an infix operator that misses the column of a bullet by one."""
+        token = self.token
+        if token.kind == bullet.kind and abs(token.indent - bullet.indent) == 1:
+            message = f"this `{token.text}` is no bullet of the list in line {bullet.line}"
+            advice = "it is one column off, so it is read as an infix operator"
+            self.warnings.append(Diagnostic(Code.SYNTAX, message, self.span_of(token), advice))
 
     def _continues(self, kind: str) -> bool:
         return self.token.indent > self._bullet.indent and self.accept(kind)
@@ -187,6 +200,8 @@ class ExpressionParser(TokenCursor):
             self._bullet = self.take()
             items.append(self.expression())
         self._bullet = outer
+        if self.token.indent > outer.indent:
+            self._warn_if_beside(first)
         return Construct(first.kind, tuple(items), self.span_from(first))
 
     def _if(self) -> Expression:
@@ -195,7 +210,9 @@ class ExpressionParser(TokenCursor):
         self.expect("THEN", first)
         result = self.expression()
         self.expect("ELSE", first)
-        return tree.Case(((condition, result),), self.expression(), self.span_from(first))
+        return tree.Case(
+            ((condition, result),), self.expression(), self.span_from(first), is_if=True
+        )
 
     def _case(self) -> Expression:
         first = self.take()

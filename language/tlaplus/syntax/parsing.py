@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from ...base.diagnostics import Code
+from ...base.diagnostics import Code, Diagnostic
 from ...base.kinds import SourceSpan
 from . import proofs, tree
 from .errors import deep_stack, error
@@ -25,6 +25,7 @@ class ParsedModule(NamedTuple):
 
     module: tree.Module
     tokens: list[Token]
+    warnings: list[Diagnostic]
 
 
 def parse_module(text: str, file: str, start: int = 0) -> ParsedModule:
@@ -34,8 +35,9 @@ def parse_module(text: str, file: str, start: int = 0) -> ParsedModule:
         advice = "a module begins with a line such as `---- MODULE Name ----`"
         raise error(Code.SYNTAX, "this file has no module", SourceSpan(file, 1, 1, 1, 2), advice)
     tokens = tokenize(text, file, header.start())
+    parser = _ModuleParser(tokens, file)
     with deep_stack():
-        return ParsedModule(_ModuleParser(tokens, file).module(), tokens)
+        return ParsedModule(parser.module(), tokens, parser.warnings)
 
 
 def parse_expression(text: str, file: str = "<expression>") -> tree.Expression:

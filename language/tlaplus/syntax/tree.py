@@ -111,6 +111,7 @@ class Case(NamedTuple):
     arms: tuple[tuple[Expression, Expression], ...]
     other: Expression | None
     span: SourceSpan
+    is_if: bool = False
 
 
 class Definition(NamedTuple):
