@@ -1,0 +1,1 @@
+"""Writes IR, and represents the values that it will compute."""

@@ -1,0 +1,94 @@
+"""Has the evaluator compute what does not depend on the state."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Hashable, Sequence
+from dataclasses import replace
+from itertools import product
+
+from ..core import terms
+from ..core.terms import Term
+from ..core.uses import Level, UseTable
+from ..core.values import Value, function_of
+from ..evaluation.errors import EvaluationError
+from ..evaluation.evaluator import Evaluator
+from .building.context import Context
+from .building.symbolic import Known, Symbolic
+from .inference.shapes import MOST_ELEMENTS, count, values_in
+from .operations.functions import applied
+
+_MOST_ROWS = 256  # of a table of results
+SPACES = "SUBSET", "->", r"\X", "Seq", "Nat", "Int", "STRING"
+"""The operators whose result is better tested than listed."""
+
+
+class Constants:
+    """The values of constant terms. None stands for an error, and for a set that is too large."""
+
+    def __init__(self, evaluator: Evaluator) -> None:
+        self.uses = UseTable()
+        self._evaluator = evaluator
+        self._values: dict[Hashable, Value | None] = {}
+
+    def of(self, term: Term) -> Value | None:
+        """The value of a term, if it is constant."""
+        if term not in self._values:
+            uses = self.uses.of(term)
+            is_constant = uses.level is Level.CONSTANT and not uses.names
+            self._values[term] = self._evaluated(term) if is_constant else None
+        return self._values[term]
+
+    def _evaluated(self, term: Term) -> Value | None:
+        match term:
+            case terms.Literal():
+                return term.value
+            case terms.Call(definition, ()) if not definition.is_recursive:
+                return self.of(definition.body)
+        try:
+            return self._evaluator.constant(term, limit=MOST_ELEMENTS)
+        except EvaluationError:
+            return None
+
+    def result(self, term: terms.Builtin | terms.Call, values: tuple[Value, ...]) -> Value | None:
+        """The result of a constant operator for other arguments."""
+        key = term.name if isinstance(term, terms.Builtin) else term.definition, values
+        if key not in self._values:
+            arguments = tuple(terms.Literal(value, term.span) for value in values)
+            self._values[key] = self._evaluated(replace(term, arguments=arguments))
+        return self._values[key]
+
+    def looked_up(
+        self, code: Context, term: terms.Builtin | terms.Call, arguments: Sequence[Symbolic]
+    ) -> Symbolic | None:
+        """The result of a constant operator from a table, if its arguments have few values."""
+        varying = {at: value for at, value in enumerate(arguments) if not isinstance(value, Known)}
+        if math.prod(count(value.shape) for value in varying.values()) > _MOST_ROWS:
+            return None
+        columns = (
+            (value.value,) if isinstance(value, Known) else values_in(value.shape)
+            for value in arguments
+        )
+        rows = (
+            (tuple(row[at] for at in varying), self.result(term, row)) for row in product(*columns)
+        )
+        table = function_of((key, result) for key, result in rows if result is not None)
+        if not table:
+            return None
+        return applied(code, code.known(table), code.record(dict(enumerate(varying.values(), 1))))
+
+
+def is_space(term: Term) -> bool:
+    """True if a term is plainly a set of records, of functions or the like."""
+    match term:
+        case terms.Call(definition) if not definition.is_recursive:
+            return is_space(definition.body)
+        case terms.Let():
+            return is_space(term.body)
+        case terms.Record():
+            return term.is_set
+        case terms.Builtin(r"\cup" | "\\", arguments):
+            return any(map(is_space, arguments))
+        case terms.Builtin(name):
+            return name in SPACES
+    return False

@@ -1,0 +1,427 @@
+"""Translates terms to values and conditions."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Hashable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from typing import TypeVar
+
+from ...ir.nodes import Expr
+from ...ir.types import BOOL
+from ..core import terms
+from ..core.terms import Binder, Bound, Term
+from ..core.uses import Level
+from .building import loops
+from .building.builder import YES, NotTranslatable, Undefined
+from .building.context import Context, identity
+from .building.symbolic import Known, Space, Symbolic
+from .constants import SPACES, Constants, is_space
+from .inference.shapes import BOOLEANS, Kind, kinds_of
+from .inlining import Environment, Thunk, expanded, is_recursion, level_of, measure, resolved
+from .operations import functions, ordering, sequences, sets, spaces
+from .operations.equality import compared, equal
+from .operations.primitives import OF_STRINGS, TESTS, VALUES
+
+T = TypeVar("T")
+
+_LOGIC = frozenset(
+    {"/\\", "\\/", "~", "=>", "<=>", "UNCHANGED", "ENABLED", "[]_", "<<>>_", "Assert", "PrintT"}
+)
+_FOLD_THEMSELVES = {"apply", "tuple", "set", "+", "-", *SPACES}
+_DEEPEST_GUESS = 12  # levels of a recursion
+
+
+class ExpressionTranslator(ABC):
+    """Translates the expressions of one action or claim. `steps.py` knows the variables."""
+
+    def __init__(self, code: Context, constants: Constants) -> None:
+        self.code = code
+        self.constants = constants
+        self.is_primed = False
+        self.frame: Hashable = None
+        """Tells the next states of an `ENABLED` from those of the step around it."""
+        self._levels_left: dict[Hashable, int] = {}
+
+    @abstractmethod
+    def variable(self, term: terms.Variable) -> Symbolic:
+        """The value of a variable."""
+
+    @abstractmethod
+    def enabled(self, term: Term, environment: Environment) -> Expr:
+        """`ENABLED term`."""
+
+    def value(self, term: Term, environment: Environment) -> Symbolic:
+        """The value of a term."""
+        self.code.count_node()
+        if not is_space(term) and (constant := self.constants.of(term)) is not None:
+            return self.code.known(constant)
+        try:
+            return self._value(term, environment)
+        except NotTranslatable as refusal:
+            refusal.spans.append(term.span)
+            raise
+
+    def _value(self, term: Term, environment: Environment) -> Symbolic:
+        code = self.code
+        match term:
+            case terms.Variable():
+                return code.refined(self.variable(term))
+            case terms.Reference(name, ()):
+                return self._forced(environment[name])
+            case terms.Call(definition, ()):
+                return self._forced(environment.get(definition) or Thunk(definition.body, {}))
+            case terms.Call() if result := self._from_table(term, environment):
+                return result
+            case terms.Builtin():
+                return self._builtin(term, environment)
+            case terms.Binding():
+                return self._binding(term, environment)
+            case terms.Record(fields, is_set):
+                values = {name: self.value(field, environment) for name, field in fields}
+                return spaces.product(code, values) if is_set else code.record(values)
+            case terms.Except():
+                function = self.value(term.function, environment)
+                return self._except(term, environment, term.path, function)
+            case terms.Case():
+                return self.case(term, environment, self.value, code.branch)
+        return self.inlined(term, environment, self.value)
+
+    def truth(self, term: Term, environment: Environment) -> Expr:
+        """The condition that a term, which has to be Boolean, is true."""
+        code = self.code
+        match term:
+            case _ if self.constants.of(term) is not None:
+                pass
+            case terms.Builtin(name) if name in _LOGIC:
+                return self._logic(term, environment)
+            case terms.Builtin(name, arguments) if name in TESTS:
+                return TESTS[name](code, *[self.value(part, environment) for part in arguments])
+            case terms.Binding(Binder.EXISTS | Binder.FORALL as binder, bounds, body):
+                choose = self.choices(bounds, environment)
+                quantifier = loops.exists if binder is Binder.EXISTS else loops.for_all
+                return quantifier(code, lambda: self.truth(body, choose()))
+            case terms.Case():
+                return self.case(term, environment, self.truth, partial(code.select, BOOL))
+            case terms.Let() | terms.Call(arguments=[_, *_]) if not is_recursion(term):
+                return self.inlined(term, environment, self.truth)
+        return code.converted(self.value(term, environment), BOOLEANS)
+
+    # Names and calls
+
+    def _forced(self, meaning: Symbolic | Thunk) -> Symbolic:
+        if isinstance(meaning, Thunk):
+            translate = partial(self.value, meaning.term, meaning.environment)
+            meaning = self.code.once(self._key(meaning), translate)
+        return self.code.refined(meaning)
+
+    def _key(self, thunk: Thunk) -> Hashable:
+        return thunk if thunk.environment else thunk.term, self.is_primed, self.frame
+
+    def inlined(
+        self, term: Term, environment: Environment, translate: Callable[[Term, Environment], T]
+    ) -> T:
+        """Translate what a call, a parameter or a `LET` stands for."""
+        inner = expanded(term, environment)
+        assert inner is not None
+        if not (isinstance(term, terms.Call) and is_recursion(term)):
+            return translate(inner.term, inner.environment)
+        given = (inner.environment[name] for name in term.definition.parameters if not name.arity)
+        arguments = [value for meaning in given if (value := self._passed(meaning))]
+        with self._recursion(term.definition, arguments):
+            return translate(inner.term, inner.environment)
+
+    def _passed(self, meaning: Symbolic | Thunk) -> Symbolic | None:
+        """Build the argument of a recursive call, or else each level would repeat all before it."""
+        if isinstance(meaning, Symbolic):
+            return meaning
+        if level_of(self.constants.uses, meaning) > Level.STATE:
+            return None
+        value = self._forced(meaning)
+        if not sets.is_space(value):
+            value = self.code.block.facts[self._key(meaning)] = self.code.built(value)
+        return value
+
+    @contextmanager
+    def _recursion(self, key: Hashable, arguments: Sequence[Symbolic]) -> Iterator[None]:
+        """Count one level of a recursion. The code traps below the last."""
+        before = self._levels_left
+        steps = min(_DEEPEST_GUESS, max((measure(value.shape) for value in arguments), default=0))
+        left = before.get(key, steps + 1 + self.code.hints.depth)
+        # Constant arguments end the recursion while it is translated, or else it is too large.
+        are_constant = all(isinstance(value, Known) for value in arguments)
+        if left <= (-_DEEPEST_GUESS if are_constant else 0):
+            raise Undefined
+        self._levels_left = before | {key: left - 1}
+        try:
+            yield
+        finally:
+            self._levels_left = before
+
+    def _from_table(self, term: terms.Call, environment: Environment) -> Symbolic | None:
+        """The result of a recursive operator that reads no variable, for few arguments."""
+        definition = term.definition
+        uses = self.constants.uses.of_definition(definition)
+        if not definition.is_recursive or uses.level > Level.CONSTANT or uses.names:
+            return None
+        if definition in self._levels_left or any(name.arity for name in definition.parameters):
+            return None
+
+        def look_up() -> Symbolic | None:
+            arguments = [self.value(argument, environment) for argument in term.arguments]
+            return self.constants.looked_up(self.code, term, arguments)
+
+        block, result = self.code.nested(look_up)
+        if result is not None:
+            self.code.include(block)
+        return result
+
+    def _operator(
+        self, term: Term, environment: Environment, translate: Callable[[Term, Environment], T]
+    ) -> Callable[..., T]:
+        assert isinstance(term, terms.Lambda)
+        return lambda *values: translate(
+            term.body, {**environment, **dict(zip(term.parameters, values, strict=True))}
+        )
+
+    # Operators
+
+    @contextmanager
+    def priming(self, is_primed: bool) -> Iterator[None]:
+        """Within it, variables are those of the next state, or those of this one."""
+        before = self.is_primed
+        self.is_primed = is_primed
+        try:
+            yield
+        finally:
+            self.is_primed = before
+
+    def primed(self, term: Term, environment: Environment) -> Symbolic:
+        """The value of a term in the next state."""
+        with self.priming(True):
+            return self.value(term, environment)
+
+    def is_unchanged(self, term: Term, environment: Environment) -> Expr:
+        """`UNCHANGED term`, as a test."""
+        return compared(self.code, self.primed(term, environment), self.value(term, environment))
+
+    def _logic(self, term: terms.Builtin, environment: Environment) -> Expr:
+        code = self.code
+        truth = partial(self.truth, environment=environment)
+        unchanged = partial(self.is_unchanged, environment=environment)
+        match term.name, term.arguments:
+            case "/\\", parts:
+                return code.every(parts, truth)
+            case "\\/", parts:
+                return code.some(parts, truth)
+            case "~", (inner,):
+                return code.negation(truth(inner))
+            case "=>", (left, right):
+                return code.select(BOOL, truth(left), partial(truth, right), lambda: YES)
+            case "<=>", (left, right):
+                return equal(code, code.boolean(truth(left)), code.boolean(truth(right)))
+            case "UNCHANGED", (inner,):
+                return unchanged(inner)
+            case "[]_", (action, subscript):
+                return code.select(BOOL, truth(action), lambda: YES, partial(unchanged, subscript))
+            case "<<>>_", (action, subscript):
+                return code.both(truth(action), lambda: code.negation(unchanged(subscript)))
+            case "ENABLED", (action,):
+                return self.enabled(action, environment)
+            case "Assert", (condition, _):
+                code.check(truth(condition))
+        return YES
+
+    def _builtin(self, term: terms.Builtin, environment: Environment) -> Symbolic:
+        code = self.code
+        value = partial(self.value, environment=environment)
+        match term.name, term.arguments:
+            case name, _ if name in _LOGIC or name in TESTS:
+                return code.boolean(self.truth(term, environment))
+            case "'", (inner,):
+                return self.primed(inner, environment)
+            case "Print", (_, result):
+                return value(result)
+            case "apply", (function, argument) if rule := self._rule(function, environment):
+                return self._by_rule(rule, value(argument))
+            case "->", (domain, results):
+                return spaces.function_space(code, self.listed(domain, environment), value(results))
+            case "UNION", (terms.Binding(Binder.IMAGE, _, body) as family,) if is_space(body):
+                return self._union_of_spaces(family, environment)
+            case "SelectSeq", (items, test):
+                passes = self._operator(test, environment, self.truth)
+                return sequences.selected(code, value(items), passes)
+            case "FoldLeft", (operator, base, items):
+                combine = self._operator(operator, environment, self.value)
+                return ordering.folded(code, combine, value(base), value(items))
+        return self._primitive(term, [value(argument) for argument in term.arguments])
+
+    def _primitive(self, term: terms.Builtin, arguments: list[Symbolic]) -> Symbolic:
+        name = term.name
+        values = tuple(argument.value for argument in arguments if isinstance(argument, Known))
+        if len(values) == len(arguments) and name not in _FOLD_THEMSELVES:
+            constant = self.constants.result(term, values)
+            if constant is not None:
+                return self.code.known(constant)
+        is_of_string = name in OF_STRINGS and kinds_of(arguments[0].shape) == {Kind.STRING}
+        if name in VALUES and not is_of_string:
+            return VALUES[name](self.code, *arguments)
+        result = self.constants.looked_up(self.code, term, arguments)
+        if result is None:
+            raise NotTranslatable(f"`{name}` is compiled only for arguments with few values")
+        return result
+
+    def _rule(self, function: Term, environment: Environment) -> Thunk | None:
+        """The definition of a function, if it is better applied than built."""
+        if self.constants.of(function) is not None:
+            return None
+        if isinstance(function, terms.Call) and not function.arguments:
+            rule = resolved(function, environment)
+            if isinstance(rule.term, terms.Binding) and rule.term.binder is Binder.FUNCTION:
+                return rule
+        return None
+
+    def _by_rule(self, rule: Thunk, argument: Symbolic) -> Symbolic:
+        term = rule.term
+        assert isinstance(term, terms.Binding)
+
+        def write() -> Symbolic:
+            key = self.code.built(argument)
+            domain = self._domain(term, rule.environment)
+            self.code.check(sets.is_member(self.code, key, domain))
+            environment = self._with_key(term, rule.environment, key)
+            parts = [environment[name] for bound in term.bounds for name in bound.names]
+            with self._recursion(term, [self._forced(part) for part in parts]):
+                return self.value(term.body, environment)
+
+        return self.code.once((self._key(rule), identity(argument)), write)
+
+    def case(
+        self,
+        term: terms.Case,
+        environment: Environment,
+        translate: Callable[[Term, Environment], T],
+        branch: Callable[[Expr, Callable[[], T], Callable[[], T]], T],
+    ) -> T:
+        """Translate the first arm whose condition holds."""
+
+        def from_arm(index: int) -> T:
+            if index < len(term.arms):
+                condition, result = term.arms[index]
+                then = partial(translate, result, environment)
+                return branch(
+                    self.truth(condition, environment), then, partial(from_arm, index + 1)
+                )
+            if term.other is None:
+                raise Undefined
+            return translate(term.other, environment)
+
+        return from_arm(0)
+
+    def _except(
+        self, term: terms.Except, environment: Environment, path: Sequence[Term], old: Symbolic
+    ) -> Symbolic:
+        if not path:
+            return self.value(term.value, {**environment, term.old: old})
+        change = partial(self._except, term, environment, path[1:])
+        return functions.changed(self.code, old, self.value(path[0], environment), change)
+
+    # Bound variables
+
+    def listed(self, term: Term | None, environment: Environment) -> Symbolic:
+        """A set whose elements will be needed."""
+        if term is None:
+            raise Undefined
+        constant = self.constants.of(resolved(term, environment).term)
+        members = self.value(term, environment) if constant is None else self.code.known(constant)
+        return sets.prepared(self.code, members)
+
+    def choices(
+        self, bounds: Sequence[Bound], environment: Environment
+    ) -> Callable[[], Environment]:
+        """Evaluate the sets of some bounds. The result chooses an element of each."""
+        domains = [self.listed(bound.domain, environment) for bound in bounds]
+
+        def choose() -> Environment:
+            elements = [sets.drawn(self.code, domain) for domain in domains]
+            return self.bound(bounds, environment, elements)
+
+        return choose
+
+    def bound(
+        self, bounds: Sequence[Bound], environment: Environment, elements: Sequence[Symbolic]
+    ) -> Environment:
+        """An environment with an element for each of some bounds."""
+        inner = dict(environment)
+        for bound, element in zip(bounds, elements, strict=True):
+            parts = self._items(element, len(bound.names)) if bound.is_tuple else [element]
+            inner.update(zip(bound.names, parts, strict=True))
+        return inner
+
+    def _items(self, whole: Symbolic, length: int) -> list[Symbolic]:
+        code = self.code
+        code.check(equal(code, VALUES["Len"](code, whole), code.known(length)))
+        return [functions.applied(code, whole, code.known(at + 1)) for at in range(length)]
+
+    def _domain(self, term: terms.Binding, environment: Environment) -> Symbolic:
+        domains = [self.listed(bound.domain, environment) for bound in term.bounds]
+        if len(domains) == 1:
+            return domains[0]
+        values = tuple(domain.value for domain in domains if isinstance(domain, Known))
+        if len(values) == len(domains):
+            pairs = self.constants.result(terms.Builtin(r"\X", (), term.span), values)
+            if pairs is not None:
+                return self.code.known(pairs)
+        return spaces.product(self.code, dict(enumerate(domains, 1)))
+
+    def _with_key(
+        self, term: terms.Binding, environment: Environment, key: Symbolic
+    ) -> Environment:
+        parts = [key] if len(term.bounds) == 1 else self._items(key, len(term.bounds))
+        return self.bound(term.bounds, environment, parts)
+
+    def _binding(self, term: terms.Binding, environment: Environment) -> Symbolic:
+        code = self.code
+        is_primed = self.is_primed
+
+        def body(translate: Callable[[Term, Environment], T], key: Symbolic) -> T:
+            with self.priming(is_primed):  # A filter may be applied outside its prime.
+                return translate(term.body, self._with_key(term, environment, key))
+
+        match term.binder:
+            case Binder.IMAGE:
+                choose = self.choices(term.bounds, environment)
+                return sets.generated(code, lambda: self.value(term.body, choose()))
+            case Binder.FILTER:
+                domain = term.bounds[0].domain
+                assert domain is not None
+                members = self.value(domain, environment)
+                return spaces.filtered(code, members, partial(body, self.truth))
+            case Binder.CHOOSE:
+                members = self._domain(term, environment)
+                return ordering.least(code, members, partial(body, self.truth))
+            case Binder.FUNCTION:
+                members = self._domain(term, environment)
+                return sequences.tabulated(code, members, partial(body, self.value))
+        return code.boolean(self.truth(term, environment))
+
+    def _union_of_spaces(self, family: terms.Binding, environment: Environment) -> Symbolic:
+        r"""`UNION {[1..n -> S] : n \in 0..N}` and its like."""
+        code = self.code
+        is_primed = self.is_primed
+        choose = self.choices(family.bounds, environment)
+
+        def member() -> Symbolic:
+            with self.priming(is_primed):
+                return self.value(family.body, choose())
+
+        def contains(value: Symbolic) -> Expr:
+            return loops.exists(code, lambda: sets.is_member(code, value, member()))
+
+        try:
+            whole = sets.generated(code, lambda: sets.drawn(code, member()))
+        except NotTranslatable:
+            return replace(spaces.infinite("this union", Kind.SET), contains=contains)
+        return Space(whole.shape, contains, partial(sets.drawn, code, whole))

@@ -1,0 +1,1 @@
+"""The types of TLA+ values, and their encodings in the IR."""

@@ -1,0 +1,1 @@
+"""The operators of TLA+ on symbolic values. They know no terms."""

@@ -1,0 +1,276 @@
+"""Operations on sets: making them, membership, size, and the choice of an element."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+
+from ....ir import types
+from ....ir.nodes import Expr, Op
+from ....ir.types import BOOL
+from ..building import loops
+from ..building.builder import NO, YES, Unreachable
+from ..building.context import Context
+from ..building.symbolic import (
+    Computed,
+    Conditional,
+    Domain,
+    Generated,
+    Interval,
+    Known,
+    Listed,
+    Restricted,
+    Space,
+    Symbolic,
+    United,
+)
+from ..inference.encoding import covers, shared, type_of
+from ..inference.lattice import join, join_all
+from ..inference.shapes import (
+    BY_NAME,
+    NOTHING,
+    Extent,
+    Integers,
+    Kind,
+    Sets,
+    count,
+    is_scalar,
+    kinds_of,
+    sets_of,
+)
+from .arithmetic import between, number, plus
+from .equality import compared, equal, has_kind
+from .functions import drawn_key, has_key
+
+_FEW = 4  # constants that are compared one by one
+
+
+def shape_of(members: Symbolic) -> Sets:
+    """The shape of a value that is surely a set."""
+    assert isinstance(members.shape, Sets)
+    return members.shape
+
+
+def is_space(members: Symbolic) -> bool:
+    """True if a set has a part that may be too large to build."""
+    match members:
+        case United(_, left, right):
+            return is_space(left) or is_space(right)
+        case Restricted(_, left):
+            return is_space(left)
+        case Conditional(_, arms):
+            return any(is_space(arm.result) for arm in arms)
+    return isinstance(members, Space)
+
+
+def prepared(code: Context, value: Symbolic) -> Symbolic:
+    """A value that has to be a set, with the work done that a loop should not repeat."""
+    members = code.of_kind(value, Kind.SET)
+    if isinstance(members, Generated | Conditional) and not is_space(members):
+        return code.built(members)
+    return members
+
+
+def listed(code: Context, elements: Sequence[Symbolic]) -> Symbolic:
+    """`{a, b, c}`."""
+    element = join_all(value.shape for value in elements)
+    if len(kinds_of(element) - {Kind.MODEL_VALUE}) > 1:
+        for index, value in enumerate(elements):
+            for other in elements[:index]:
+                compared(code, value, other)
+    constants = [value.value for value in elements if isinstance(value, Known)]
+    if len(constants) == len(elements):
+        return code.known(frozenset(constants))
+    return Listed(sets_of(element, Extent.exactly(0, len(elements))), tuple(elements))
+
+
+def elements_of(code: Context, members: Symbolic) -> Sequence[Symbolic] | None:
+    """The elements of a set that is written out, if they are few."""
+    if isinstance(members, Known) and len(members.value) <= _FEW:
+        return [code.known(value) for value in BY_NAME.sorted(members.value)]
+    return members.elements if isinstance(members, Listed) else None
+
+
+def united(code: Context, left: Symbolic, right: Symbolic) -> Symbolic:
+    """The union of two sets."""
+    left = code.of_kind(left, Kind.SET)
+    right = code.of_kind(right, Kind.SET)
+    ours = shape_of(left)
+    theirs = shape_of(right)
+    shape = sets_of(join(ours.element, theirs.element), ours.size.plus(theirs.size))
+    return United(shape, left, right)
+
+
+def restricted(
+    code: Context, left: Symbolic, right: Symbolic, *, is_intersection: bool
+) -> Symbolic:
+    """The intersection or the difference of two sets."""
+    left = code.of_kind(left, Kind.SET)
+    right = prepared(code, right)
+    if is_intersection and is_space(left):
+        return Restricted(right.shape, right, left, is_intersection)
+    return Restricted(left.shape, left, right, is_intersection)
+
+
+def generated(code: Context, write: Callable[[], Symbolic], among: Sets | None = None) -> Symbolic:
+    """The set of the results of all ways through the code, which may filter a set `among`."""
+    block, element = code.nested(write)
+    if element is None:
+        loops.emit_loop(code, block.statements)
+        return code.known(frozenset())
+    size = among.size if among else Extent(0, loops.most_rounds(block.statements))
+    return Generated(sets_of(element.shape, size), block, element, distinct=among is not None)
+
+
+def drawn(code: Context, value: Symbolic) -> Symbolic:
+    """Choose an element of a set. Each comes up once."""
+    members = code.of_kind(value, Kind.SET)
+    shape = shape_of(members)
+    element = type_of(shape.element)
+    match members:
+        case Space():
+            return members.draw()
+        case Restricted(_, left, right, is_intersection):
+            chosen = drawn(code, left)
+            is_inside = is_member(code, chosen, right)
+            code.require(is_inside if is_intersection else code.negation(is_inside))
+            return chosen
+        case Domain(_, function):
+            return drawn_key(code, function)
+        case Interval(_, low, high):
+            ends = number(code, low)[0], number(code, plus(code, high, 1))[0]
+            source = code.apply(shared(types.SetType(element)), Op.RANGE, *ends)
+            chosen = code.computed(code.choose(source), shape.element)
+            code.assume(between(code, low, chosen, high))
+            return chosen
+        case _ if shape.element is NOTHING:
+            raise Unreachable
+    few = elements_of(code, members)
+    if few is not None and len(few) == 1:
+        return few[0]
+    if is_whole(members):
+        return code.computed(code.choose(loops.all_values(code, element)), shape.element)
+    return code.computed(code.choose(_source(code, members)), shape.element)
+
+
+def any_element(code: Context, members: Symbolic) -> Symbolic:
+    """Choose an element of a set without building it. One may come up several times.
+
+    The same set must not be drawn from again before the choice has ended.
+    """
+    if isinstance(members, Generated):
+        code.include(members.block)
+        return members.element
+    return drawn(code, members)
+
+
+def _source(code: Context, members: Symbolic) -> Expr:
+    if isinstance(members, Known):
+        return code.converted(members, members.shape)
+    return code.held(members, members.shape)
+
+
+def is_whole(members: Symbolic) -> bool:
+    """True for a constant set with every value of the shape of its elements."""
+    return isinstance(members, Known) and len(members.value) == count(shape_of(members).element)
+
+
+def is_member(code: Context, value: Symbolic, members: Symbolic) -> Expr:
+    r"""`value \in members`."""
+    members = prepared(code, members)
+    match members:
+        case Conditional():
+            return code.test_by_case(members, partial(is_member, code, value))
+        case Space():
+            return code.test_by_case(value, members.contains)
+        case United(_, left, right):
+            return code.some((left, right), partial(is_member, code, value))
+        case Restricted(_, left, right, True):
+            return code.every((left, right), partial(is_member, code, value))
+        case Restricted(_, left, right):
+            is_inside = is_member(code, value, left)
+            return code.both(is_inside, lambda: code.negation(is_member(code, value, right)))
+        case Listed(_, elements):
+            return code.some(elements, partial(compared, code, value))
+    _require_comparable(code, value, members)
+    match members:
+        case Domain(_, function):
+            return has_key(code, function, value)
+        case Interval():
+            return code.test_by_case(value, partial(_is_within, code, members))
+        case Known() if isinstance(value, Known):
+            return YES if value.value in members.value else NO
+    return _contains(code, members, value)
+
+
+def _require_comparable(code: Context, value: Symbolic, members: Symbolic) -> None:
+    """Trap if a value has to be compared with an element of another kind."""
+    theirs = kinds_of(shape_of(members).element) - {Kind.MODEL_VALUE}
+    for kind in sorted(kinds_of(value.shape) - {Kind.MODEL_VALUE}):
+        if others := theirs - {kind}:
+            clashes = partial(any_of, code, members, partial(has_kind, code, kinds=others))
+            code.check(code.negation(code.both(has_kind(code, value, frozenset({kind})), clashes)))
+
+
+def _is_within(code: Context, members: Interval, value: Symbolic) -> Expr:
+    if isinstance(value.shape, Integers):
+        return between(code, members.low, value, members.high)
+    return NO
+
+
+def _contains(code: Context, members: Symbolic, value: Symbolic) -> Expr:
+    element = shape_of(members).element
+    if is_whole(members):
+        return code.fits(value, element)
+    few = elements_of(code, members)
+    if few is not None and is_scalar(element):
+        return code.some(few, partial(equal, code, value))
+
+    def search() -> Expr:
+        return code.apply(BOOL, Op.CONTAINS, _source(code, members), code.converted(value, element))
+
+    return code.both(code.fits(value, element), search)
+
+
+def any_of(code: Context, members: Symbolic, test: Callable[[Symbolic], Expr]) -> Expr:
+    """The condition that some element passes a test."""
+    members = prepared(code, members)
+    return loops.exists(code, lambda: test(drawn(code, members)))
+
+
+def all_of(code: Context, members: Symbolic, test: Callable[[Symbolic], Expr]) -> Expr:
+    """The condition that every element passes a test."""
+    return code.negation(any_of(code, members, lambda value: code.negation(test(value))))
+
+
+def is_dense(shape: Sets) -> bool:
+    """True if a set has a bit for each possible element."""
+    return shape.size.high == count(shape.element) > 0
+
+
+def is_subset(code: Context, left: Symbolic, right: Symbolic) -> Expr:
+    r"""`left \subseteq right`."""
+    left = prepared(code, left)
+    right = prepared(code, right)
+    shape = shape_of(right)
+    are_built = isinstance(left, Known | Computed) and isinstance(right, Computed)
+    if are_built and is_dense(shape) and is_scalar(shape.element) and covers(shape, left.shape):
+        operands = (code.converted(members, shape) for members in (left, right))
+        return code.apply(BOOL, Op.SUBSET, *operands)
+    return all_of(code, left, lambda value: is_member(code, value, right))
+
+
+def size_of(code: Context, value: Symbolic) -> Symbolic:
+    """The number of elements of a set."""
+    members = code.of_kind(value, Kind.SET)
+    size = shape_of(members).size
+    if isinstance(members, Known):
+        return code.known(len(members.value))
+    if isinstance(members, Generated) and members.distinct:
+        total = loops.tally(code, partial(code.include, members.block))
+    elif isinstance(members, Space | Interval | Domain | Restricted):
+        total = loops.tally(code, partial(drawn, code, members))
+    else:
+        total = code.apply(type_of(Integers(size)), Op.SIZE, _source(code, members))
+    assert isinstance(total.type, types.IntType)
+    return code.computed(total, Integers(size.up_to(total.type.high)))

@@ -1,0 +1,314 @@
+"""Translates a whole specification, again and again until the shapes of its variables settle."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from functools import cached_property, partial
+from pathlib import Path
+
+from ...base.diagnostics import Code, Diagnostic, SpecErrors
+from ...base.kinds import Kind, SourceSpan
+from ...base.stack import on_large_stack
+from ...ir import nodes
+from ...ir.nodes import Expr, SpecIR, Stmt
+from ...values.universe import Universe
+from ..core import terms
+from ..core.specification import Cases, Claim, Fairness, Specification
+from ..core.terms import Term
+from ..core.values import TRUE, State, function_of
+from ..evaluation.errors import EvaluationError
+from ..evaluation.evaluator import Evaluator
+from ..syntax.errors import deep_stack
+from .building import loops
+from .building.builder import Builder, NotTranslatable, Undefined
+from .building.context import Context
+from .building.literals import any_value, literal
+from .building.symbolic import Symbolic
+from .constants import Constants
+from .hints import Hints
+from .inference import encoding, shapes
+from .inference.encoding import sort_of, type_of
+from .inference.lattice import ValueShapes, join, widened
+from .inference.shapes import BOOLEANS, BY_NAME, NOTHING, Nodes, Shape, admits, integers
+from .inlining import Environment, Thunk
+from .operations.conversion import Converter
+from .operations.functions import applied
+from .operations.stores import Place, store_all
+from .steps import Frame, StepTranslator, components
+
+_MOST_ROUNDS = 10  # Shapes that still grow then, as those of trees do, are left to traps.
+
+
+@dataclass(frozen=True)
+class Translation:
+    """The IR of a specification, and the shapes of the module's variables, which come first."""
+
+    ir: SpecIR
+    shapes: tuple[Shape, ...]
+
+    @cached_property
+    def universe(self) -> Universe:
+        """The classes and nodes of the IR."""
+        return Universe.of(self.ir)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Translation, (self.ir, self.shapes)  # The universe's classes have no module.
+
+    def decoded(self, state: State) -> State:
+        """The evaluator's state for one of the IR."""
+        return tuple(map(encoding.decoded, self.shapes, state))
+
+    def admits(self, state: State) -> bool:
+        """True if a state of the evaluator fits the types."""
+        return all(map(admits, self.shapes, state))
+
+    def encoded(self, state: State) -> State:
+        """The values of the module's variables in the IR, for a state that it `admits`."""
+        return tuple(map(partial(encoding.encoded, universe=self.universe), self.shapes, state))
+
+
+def translate(specification: Specification, evaluator: Evaluator, hints: Hints) -> Translation:
+    """The IR of a specification that has an initial predicate. Raises SpecErrors."""
+    with deep_stack():
+        return on_large_stack(_Translator(specification, evaluator, hints).translation)
+
+
+@dataclass
+class _Body:
+    """The code of an action, with the shapes that it has relied on and those that it stores."""
+
+    statements: tuple[Stmt, ...] = ()
+    used: dict[int, Shape] = field(default_factory=dict)
+    stored: dict[int, Shape] = field(default_factory=dict)
+
+
+class _Translator:
+    """Behind the module's variables, the IR has one for each part of the view that is no variable.
+
+    The last says if the step to the state has met the action constraint, where there is one.
+    """
+
+    def __init__(self, specification: Specification, evaluator: Evaluator, hints: Hints) -> None:
+        self._specification = specification
+        self._module = specification.module
+        self._hints = hints
+        self._constants = Constants(evaluator)
+        self._sorts = _symmetric_sets(specification)
+        self._values = ValueShapes(self._sorts)
+        self._view = components(specification.view, {}) if specification.view else []
+        self._derived = [part for part in self._view if not isinstance(part.term, terms.Variable)]
+        self._names = [variable.name for variable in self._module.variables]
+        self._shapes = [
+            self._values.of_all(state[index] for state in hints.states)
+            for index in range(len(self._names))
+        ]
+        for part in self._derived:
+            self._add_variable("view", self._shape_in_hints(evaluator, part))
+        if specification.action_constraint:
+            self._add_variable("allowed", BOOLEANS)
+
+    def _add_variable(self, name: str, shape: Shape) -> None:
+        while name in self._names:
+            name += "_"
+        self._names.append(name)
+        self._shapes.append(shape)
+
+    def _shape_in_hints(self, evaluator: Evaluator, part: Thunk) -> Shape:
+        if self._constants.uses.of(part.term).names:
+            return NOTHING
+        function = evaluator.function(part.term)
+        try:
+            return self._values.of_all(function(state, None) for state in self._hints.states)
+        except EvaluationError:
+            return NOTHING
+
+    def translation(self) -> Translation:
+        specification = self._specification
+        start, *bodies = self._settled_bodies()
+        actions = (
+            nodes.Action(action.name, Kind.INTERNAL, (), body.statements, action.span)
+            for action, body in zip(specification.actions, bodies, strict=True)
+        )
+        has_progress = any(claim.kind.of_runs for claim in specification.claims)
+        ir = SpecIR(
+            self._module.name,
+            tuple(map(sort_of, self._sorts)),
+            tuple(map(self._variable, range(len(self._names)))),
+            tuple(actions),
+            start.statements,
+            constraint=self._constraint(),
+            properties=tuple(map(self._property, specification.claims)),
+            fairness=tuple(map(self._fairness, specification.fairness)) if has_progress else (),
+            hidden=self._hidden(),
+            trusts_symmetry=bool(self._sorts),
+        )
+        return Translation(ir, tuple(self._shapes[: len(self._module.variables)]))
+
+    def _settled_bodies(self) -> list[_Body]:
+        """The code of the start and of each action."""
+        init = self._specification.init
+        assert init is not None
+        units = [
+            (init, Frame.START),
+            *((a.body, Frame.ACTION) for a in self._specification.actions),
+        ]
+        bodies: dict[int, _Body] = {}
+        for rounds in range(_MOST_ROUNDS + 1):
+            for number, (term, frame) in enumerate(units):
+                if number not in bodies or self._is_outdated(bodies[number]):
+                    bodies[number] = self._body(term, frame)
+                    if rounds < _MOST_ROUNDS:
+                        self._widen(bodies[number].stored)
+        return list(bodies.values())
+
+    def _is_outdated(self, body: _Body) -> bool:
+        return any(self._shapes[index] is not shape for index, shape in body.used.items())
+
+    def _widen(self, stored: Mapping[int, Shape]) -> None:
+        for index, shape in stored.items():
+            self._shapes[index] = widened(join(self._shapes[index], shape), self._hints.slack)
+
+    # Actions
+
+    @contextmanager
+    def _unit(self, term: Term, frame: Frame, body: _Body) -> Iterator[StepTranslator]:
+        """The translator of one action or claim."""
+        code = Converter(self._values, self._module.order, self._hints)
+        try:
+            yield StepTranslator(code, self._constants, partial(self._read, code, body), frame)
+        except NotTranslatable as refusal:
+            spans = (span for span in refusal.spans if Path(span.file) in self._module.files)
+            raise _refused(str(refusal), next(spans, term.span)) from None
+        except RecursionError:
+            raise _refused("its definitions are nested too deeply", term.span) from None
+
+    def _read(self, code: Context, body: _Body, index: int, after: bool) -> Symbolic:
+        shape = body.used[index] = self._shapes[index]
+        if shape is NOTHING:
+            raise Undefined
+        return code.computed(code.variable(type_of(shape), self._names[index], after=after), shape)
+
+    def _body(self, term: Term, frame: Frame, cases: Cases | None = None) -> _Body:
+        body = _Body()
+        with self._unit(term, frame, body) as translator:
+            end = partial(self._end_step, translator, body)
+            environment = partial(_case_environment, translator.code, cases or Cases())
+            block, _ = translator.code.nested(lambda: translator.step(term, environment(), end))
+        body.statements = tuple(block.statements)
+        return body
+
+    def _end_step(self, translator: StepTranslator, body: _Body) -> None:
+        code = translator.code
+        changes = []
+        for index, value in self._new_values(translator).items():
+            shape = body.used[index] = self._shapes[index]
+            body.stored[index] = join(body.stored.get(index, NOTHING), value.shape)
+            has_old = translator.frame is not Frame.START and shape is not NOTHING
+            old = self._read(code, body, index, False) if has_old else None
+            changes.append((Place(self._names[index], shape, old), value))
+        store_all(code, changes)
+
+    def _new_values(self, translator: StepTranslator) -> dict[int, Symbolic]:
+        code = translator.code
+        is_start = translator.frame is Frame.START
+        values = {}
+        for index in range(len(self._module.variables)):
+            value = translator.assigned(index)
+            if value is None:
+                raise Undefined
+            if isinstance(value, Symbolic):
+                values[index] = value
+        later = translator.value if is_start else translator.primed
+        for index, part in enumerate(self._derived, len(self._module.variables)):
+            uses = self._constants.uses.of(part.term)
+            if is_start or uses.names or not uses.variables.isdisjoint(values):
+                values[index] = later(part.term, part.environment)
+        if constraint := self._specification.action_constraint:
+            is_allowed = code.known(TRUE) if is_start else translator.value(constraint, {})
+            values[len(self._names) - 1] = code.of_kind(is_allowed, shapes.Kind.BOOLEAN)
+        return values
+
+    def _fairness(self, fairness: Fairness) -> nodes.Fairness:
+        body = self._body(fairness.step, Frame.ACTION, fairness.cases)
+        parameters = _case_parameters(fairness.cases)
+        step = nodes.Action(fairness.name, Kind.INTERNAL, parameters, body.statements)
+        return nodes.Fairness(fairness.name, fairness.is_strong, (), span=fairness.span, step=step)
+
+    # Variables and claims
+
+    def _variable(self, index: int) -> nodes.Variable:
+        shape = BOOLEANS if self._shapes[index] is NOTHING else self._shapes[index]
+        declared = self._module.variables
+        span = declared[index].span if index < len(declared) else None
+        initial = literal(Builder(), shape, any_value(shape))
+        return nodes.Variable(self._names[index], type_of(shape), initial, span=span)
+
+    def _hidden(self) -> tuple[str, ...]:
+        if self._specification.view is None:
+            return ()
+        shown = {part.term.index for part in self._view if isinstance(part.term, terms.Variable)}
+        return tuple(var.name for var in self._module.variables if var.index not in shown)
+
+    def _predicate(self, term: Term, cases: Cases) -> Expr:
+        with self._unit(term, Frame.CLAIM, _Body()) as translator:
+            code = translator.code
+            return loops.exists(
+                code, lambda: translator.truth(term, _case_environment(code, cases))
+            )
+
+    def _constraint(self) -> Expr | None:
+        tests = []
+        if self._specification.constraint:
+            tests.append(self._predicate(self._specification.constraint, Cases()))
+        if self._specification.action_constraint:
+            tests.append(nodes.Var(type_of(BOOLEANS), self._names[-1]))
+        return Builder().junction(nodes.Op.AND, tests) if tests else None
+
+    def _property(self, claim: Claim) -> nodes.Property:
+        fairness = self._specification.fairness if claim.kind.of_runs else ()
+        return nodes.Property(
+            claim.name,
+            claim.kind,
+            self._predicate(claim.predicate, claim.cases),
+            span=claim.span,
+            when=self._predicate(claim.when, claim.cases) if claim.when else None,
+            parameters=_case_parameters(claim.cases),
+            fairness=tuple(formula.name for formula in fairness),
+        )
+
+
+def _case_parameters(cases: Cases) -> tuple[nodes.Parameter, ...]:
+    numbers = type_of(integers(0, len(cases.values) - 1))
+    return (nodes.Parameter("case", numbers),) if cases.names else ()
+
+
+def _case_environment(code: Context, cases: Cases) -> Environment:
+    """The values of some names in the case that the parameter says."""
+    if not cases.values:
+        raise NotTranslatable("the formula ranges over an empty set")
+    numbers = integers(0, len(cases.values) - 1)
+    case = code.computed(code.parameter(type_of(numbers), "case"), numbers)
+    columns = (function_of(enumerate(column)) for column in zip(*cases.values, strict=True))
+    values = (applied(code, code.known(column), case) for column in columns)
+    return dict(zip(cases.names, values, strict=True))
+
+
+def _symmetric_sets(specification: Specification) -> list[Nodes]:
+    """The orbits of the symmetry, which has to permute each of them freely."""
+    group = specification.symmetry
+    moved = {node for renaming in group for node, image in renaming.items() if node != image}
+    orbits = {
+        frozenset({node, *(renaming.get(node, node) for renaming in group)}) for node in moved
+    }
+    if math.prod(math.factorial(len(orbit)) for orbit in orbits) != len(group) + 1:
+        definition = specification.module.symmetry
+        raise _refused("the symmetry is not that of whole sets", definition and definition.span)
+    order = specification.module.order
+    return [Nodes(tuple(order.sorted(orbit))) for orbit in BY_NAME.sorted(orbits)]
+
+
+def _refused(reason: str, span: SourceSpan | None) -> SpecErrors:
+    return SpecErrors([Diagnostic(Code.SUBSET, reason, span)])
