@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.result import PYTHON, SWARM
-from ...language.base.diagnostics import SpecErrors
+from ...language.base.diagnostics import Diagnostic, SpecErrors
 from ...language.base.kinds import SourceSpan
 from ...language.declare.flaws import manifest_beside
 from ...language.instance import Instance
@@ -53,6 +53,8 @@ class ModuleModel(Model):
         instance = self.source.instance(self.given)
         if self.manifest is not None:
             _require_names(self.manifest, instance)
+        for warning in instance.specification.module.warnings:
+            notify(_warning_text(warning))
         return instance
 
     @property
@@ -340,6 +342,12 @@ def _require_file(path: Path) -> None:
         others = [file.name for file in path.parent.glob("*") if file.suffix == path.suffix]
         advice = suggestion(path.name, others) or "docs/from-tla.md says which files are read"
         raise UsageError(f"{path}: no such file\n  help: {advice}")
+
+
+def _warning_text(warning: Diagnostic) -> str:
+    place = f"{Path(warning.span.file).name}:{warning.span.line}: " if warning.span else ""
+    advice = f"; {warning.advice}" if warning.advice else ""
+    return f"warning: {place}{warning.message}{advice}"
 
 
 def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:

@@ -13,6 +13,8 @@ from ...support.escaping import plain
 from ...support.files import lines_of, read_python
 from .kinds import SourceSpan
 
+_CONTEXT = 200  # characters on each side of a caret
+
 REDEFINE = "change the definition of "
 """The usual beginning of a `DefinitionAdvice`."""
 
@@ -136,14 +138,26 @@ def render(diagnostic: Diagnostic) -> str:
         lines.append(f"{margin}--> {span.file}:{span.line}:{span.column}")
         text = _source_line(span)
         if text is not None:
-            end = span.end_column if span.end_line == span.line else len(text) + 1
-            width = max(1, end - span.column)
             lines.append(f"{margin} |")
-            lines.append(f"{number} | {text.rstrip()}")
-            lines.append(f"{margin} | {_pad(text[: span.column - 1])}{'^' * width}")
+            shown, carets = _underlined(text, span)
+            lines.append(f"{number} | {shown}")
+            lines.append(f"{margin} | {carets}")
     if diagnostic.advice:
         lines.append(f"  = help: {diagnostic.advice}")
     return plain("\n".join(lines))
+
+
+def _underlined(text: str, span: SourceSpan) -> tuple[str, str]:
+    """A line, or the part of a very long one around a span, and the carets below it."""
+    end = span.end_column if span.end_line == span.line else len(text) + 1
+    width = max(1, min(end - span.column, _CONTEXT))
+    before = text[: span.column - 1]
+    rest = text[span.column - 1 :]
+    if len(before) > _CONTEXT:
+        before = f"...{before[-_CONTEXT:]}"
+    if len(rest) > _CONTEXT:
+        rest = f"{rest[:_CONTEXT]}..."
+    return (before + rest).rstrip(), _pad(before) + "^" * width
 
 
 def _pad(text: str) -> str:

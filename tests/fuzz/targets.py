@@ -19,9 +19,11 @@ from quorate.api.catalog import manifest
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.validation import ValidationLimits, read_log, validate
 from quorate.language import instantiate
+from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
+from quorate.language.tlaplus.modules.reading import read_module
 from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
 from quorate.tests.fuzz.everything import Everything
@@ -31,6 +33,7 @@ from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.itf.document import parse_document
 
 ROOT = Path(__file__).parents[2]
+TOUR = ROOT / "tests" / "language" / "tlaplus" / "modules" / "tour"
 INSTANCE = instantiate(Everything, {"nodes": 2})
 LONGEST = 2000
 """Characters of a message: one that repeats a whole file helps nobody."""
@@ -188,7 +191,26 @@ def _histories() -> list[str]:
     ]
 
 
+def _read_module(path: Path) -> None:
+    read_module(path, TOUR / "Tour.cfg", search_path=[TOUR])
+
+
+def _modules() -> list[str]:
+    return [(TOUR / "Tour.tla").read_text(encoding="utf-8")]
+
+
+def _read_configuration(path: Path) -> None:
+    read_module(TOUR / "Tour.tla", path)
+
+
+def _configurations() -> list[str]:
+    text = (TOUR / "Tour.cfg").read_text(encoding="utf-8")
+    return [text, f"{text}INVARIANTS Chain One!Bound VIEW x CONSTANT Bound = [Scaled] {{{{-1}}}}"]
+
+
 TARGETS = {
+    "module": Target(_as_file(_read_module), SpecErrors, _modules),
+    "cfg": Target(_as_file(_read_configuration), SpecErrors, _configurations),
     "history": Target(_as_file(_read_history), UsageError, _histories),
     "trace": Target(_read_trace, UsageError, _traces),
     "foreign": Target(_as_file(_read_foreign), UsageError, _foreign),

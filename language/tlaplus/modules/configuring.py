@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ....support.suggestions import suggestion
+from ....support.suggestions import brief, suggestion
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ..core import terms
 from ..core.terms import Definition, Name, Term
@@ -70,7 +70,7 @@ def apply_assignments(resolution: Resolution, assignments: Sequence[Assignment])
 
 
 def _without_value(constant: Definition) -> Diagnostic:
-    name = constant.name
+    name = brief(constant.name)
     advice = f"add `CONSTANT {name} = ...` to the configuration, or use `--set {name}=...`"
     if constant.parameters:
         advice = f"add `CONSTANT {name} <- Definition` to the configuration"

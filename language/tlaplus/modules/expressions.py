@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import assert_never
 
-from ....support.suggestions import brief, suggestion
+from ....support.suggestions import suggestion
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import SourceSpan
 from ..core import terms
@@ -154,7 +154,7 @@ class ExpressionResolver(ABC):
         """The meaning of a name, which must have one."""
         meaning = self.scope.get(use.name)
         if meaning is None:
-            message = f"`{brief(use.name)}` is not defined"
+            message = f"`{use.name}` is not defined"
             raise error(Code.NAME, message, use.span, self.advice_for(use.name))
         return meaning
 
@@ -182,16 +182,31 @@ class ExpressionResolver(ABC):
             self.restore(mark)
             return result
         if isinstance(node, tree.Use | tree.Selection):
-            meaning, given, rest = self._member(
-                (node,) if isinstance(node, tree.Use) else node.parts
-            )
-            if len(rest) == 1 and not rest[0].arguments and arities_of(meaning) == (0,) * arity:
-                parameters = fresh_names((0,) * arity)
-                arguments = tuple(passed_on(name, node.span) for name in parameters)
-                body = self.applied(meaning, arguments, given, node.span)
+            parameters = fresh_names((0,) * arity)
+            arguments = tuple(passed_on(name, node.span) for name in parameters)
+            if body := self._named_operator(node, arguments):
                 return terms.Lambda(parameters, body, node.span)
         message = f"this must be an operator that takes {arguments_text(arity)}"
         raise error(Code.CALL, message, node.span, "give the name of one, or a LAMBDA")
+
+    def _named_operator(
+        self, node: tree.Use | tree.Selection, arguments: tuple[Term, ...]
+    ) -> Term | None:
+        """Apply `Op` or `I!Op`, if it fits. The instance's parameters take the first arguments."""
+        parts = (node,) if isinstance(node, tree.Use) else node.parts
+        if any(part.arguments for part in parts):
+            return None
+        meaning = self.meaning_of(parts[0])
+        outer: list[Name] = []
+        for part in parts[1:]:
+            if not isinstance(meaning, NamedInstance):
+                return None
+            outer += meaning.parameters
+            meaning = _member(meaning, part)
+        if [*(name.arity for name in outer), *arities_of(meaning)] != [0] * len(arguments):
+            return None
+        given = dict(zip(outer, arguments, strict=False))
+        return self.applied(meaning, arguments[len(outer) :], given, node.span)
 
     def applied(
         self,
@@ -225,24 +240,14 @@ class ExpressionResolver(ABC):
             case _:
                 assert_never(meaning)
 
-    def _member(
-        self, parts: Sequence[tree.Use]
-    ) -> tuple[Meaning, dict[Name, Term], Sequence[tree.Use]]:
-        """Follow instances to a member. Also gives their arguments, and the parts from it on."""
-        meaning = self.meaning_of(parts[0])
-        given: dict[Name, Term] = {}
-        while isinstance(meaning, NamedInstance) and len(parts) > 1:
-            given.update(zip(meaning.parameters, self._arguments(meaning, parts[0]), strict=True))
-            parts = parts[1:]
-            name = parts[0].name
-            if name not in meaning.members:
-                message = f"the module {meaning.module} exports no definition `{name}`"
-                raise error(Code.NAME, message, parts[0].span, suggestion(name, meaning.members))
-            meaning = meaning.members[name]
-        return meaning, given, parts
-
     def _selection(self, node: tree.Selection) -> Term:
-        meaning, given, (use, *selectors) = self._member(node.parts)
+        use, *selectors = node.parts
+        meaning = self.meaning_of(use)
+        given: dict[Name, Term] = {}
+        while isinstance(meaning, NamedInstance) and selectors:
+            given.update(zip(meaning.parameters, self._arguments(meaning, use), strict=True))
+            use = selectors.pop(0)
+            meaning = _member(meaning, use)
         whole = self.applied(meaning, self._arguments(meaning, use), given, node.span)
         if not selectors:
             return whole
@@ -296,3 +301,10 @@ class ExpressionResolver(ABC):
         value = self.term(node.value)
         self.restore(mark)
         return terms.Except(function, path, old, value, node.span)
+
+
+def _member(instance: NamedInstance, use: tree.Use) -> Meaning:
+    if use.name not in instance.members:
+        message = f"the module {instance.module} exports no definition `{use.name}`"
+        raise error(Code.NAME, message, use.span, suggestion(use.name, instance.members))
+    return instance.members[use.name]

@@ -6,7 +6,6 @@ import re
 from collections.abc import Callable
 from typing import TypeVar
 
-from ....support.suggestions import brief
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import SourceSpan
 from .errors import MAX_NESTING, error, too_deep
@@ -93,7 +92,7 @@ class TokenCursor:
 
     def unexpected(self, wanted: str, advice: str = "") -> SpecErrors:
         """The error that the next token is not what is `wanted`."""
-        found = _ENDS.get(self.token.kind, f"`{brief(self.token.text)}`")
+        found = _ENDS.get(self.token.kind, f"`{self.token.text}`")
         return self.mistake(f"expected {wanted}, but found {found}", advice)
 
     def number(self) -> int:

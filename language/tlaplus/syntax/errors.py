@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from ....support.suggestions import brief
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ...base.kinds import SourceSpan
 
@@ -15,7 +17,11 @@ _FRAMES_PER_LEVEL = 12
 
 def error(code: Code, message: str, span: SourceSpan | None, advice: str = "") -> SpecErrors:
     """An exception with a single diagnostic."""
-    return SpecErrors([Diagnostic(code, message, span, advice)])
+    return SpecErrors([Diagnostic(code, _shortened(message), span, _shortened(advice))])
+
+
+def _shortened(text: str) -> str:
+    return re.sub(r"`[^`]*`|\w+", lambda match: brief(match[0]), text)
 
 
 def too_deep(span: SourceSpan) -> SpecErrors:

@@ -1,0 +1,5 @@
+---- MODULE Base ----
+LOCAL Hidden == "base"
+Limit == 1
+UsesLimit == Limit
+====
