@@ -82,7 +82,8 @@ def _case(
 
 
 def _next(finding: ReportedFinding) -> list[str]:
-    lines = [f"check again: {finding.command}"] if finding.command else []
+    lines = [f"at: {finding.place.file}:{finding.place.line}"] if finding.place else []
+    lines += [f"check again: {finding.command}"] if finding.command else []
     return lines + ([f"trace: {finding.path}"] if finding.path else [])
 
 

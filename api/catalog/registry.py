@@ -406,7 +406,7 @@ def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
     For hints: a model that cannot be loaded is passed over.
     """
     found = []
-    for manifest in manifests().values():
+    for manifest in manifests().values() if model.classes else ():
         with contextlib.suppress(UsageError, SpecErrors):
             other = from_manifest(manifest)
             if other.classes != model.classes and has(other):

@@ -108,7 +108,8 @@ def model_of(document: ItfDocument, model: str | Model | None, *, anywhere: bool
     path = Path(document.path)
     try:
         known = find(model) if isinstance(model, str) else model
-        return known or _own(header.model, path, anywhere)
+        known = known or _own(header.model, path, anywhere)
+        return known.for_instance(None, (f"{n}={value}" for n, value in header.parameters.items()))
     except TraceError:
         raise
     except UsageError as error:

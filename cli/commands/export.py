@@ -36,6 +36,7 @@ from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.files import is_untyped
+from ...traces.itf.tla_values import MODEL_VALUES
 from ...traces.itf.untyped import as_trace
 from ...traces.trace import Trace
 from ..terminal.options import (
@@ -227,6 +228,9 @@ def export_trace(
         )
     document = read_document(path)
     ours = document.header is not None and manifest_of(document.header.model) is not None
+    if to == "tlc" and MODEL_VALUES in document.meta:
+        name = document.required_header().model
+        raise UsageError(f"--to tlc needs a spec in Python, but {name} is a TLA+ module")
     if to == "tlc" and is_untyped(document):
         raise UsageError(f"{path}: --to tlc needs a compiled spec, and CPython has run this one")
     if to == "tlc" and not (ours or model):

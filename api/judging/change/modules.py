@@ -15,7 +15,7 @@ from ....language.base.diagnostics import SpecErrors
 from ....language.base.kinds import ASSERTIONS, SourceSpan
 from ....language.tlaplus.core.specification import Specification
 from ....language.tlaplus.core.structure import attached, detached, digest_of, parts_of
-from ....language.tlaplus.core.terms import Builtin, Call, Term
+from ....language.tlaplus.core.terms import Builtin, Call, Definition, Term
 from ....language.tlaplus.modules.finding import text_of
 from ....reports.contents import OldClaimResult, PromiseChange, ReportChange
 from ....support.errors import UsageError
@@ -91,12 +91,12 @@ def _reading(specification: Specification) -> _Reading:
     lines = cache(lambda file: text_of(Path(file)).split("\n"))
     constants = tuple(module.constants.values())
 
-    def formula(name: str, meaning: object, span: SourceSpan) -> _Formula:
+    def formula(name: str, meaning: object, span: SourceSpan, *named: Definition) -> _Formula:
         if name in module.definitions:
             span = module.definitions[name].body.span
         is_written = Path(span.file) in module.files
         text = "\n".join(lines(span.file)[span.line - 1 : span.end_line]) if is_written else name
-        return _Formula(digest_of(meaning, constants), text)
+        return _Formula(digest_of(meaning, (*constants, *named)), text)
 
     formulas = {}
     for action in specification.actions:
@@ -106,8 +106,12 @@ def _reading(specification: Specification) -> _Reading:
     for claim in specification.claims:
         meaning = replace(claim, name="", source="")
         formulas["Claim", claim.name] = formula(claim.source, meaning, claim.span)
+    # The fairness of an action stays the same assumption when the action is edited.
+    steps = [step for name, step in module.definitions.items() if ("Step", name) in formulas]
     for fairness in specification.fairness:
-        formulas["Fairness", fairness.name] = formula("", replace(fairness, name=""), fairness.span)
+        formulas["Fairness", fairness.name] = formula(
+            "", replace(fairness, name=""), fairness.span, *steps
+        )
     view = module.view if specification.view else None
     for bound in filter(
         None, (*module.constraints, *module.action_constraints, view, module.symmetry)
@@ -255,7 +259,7 @@ def _with_old(claim: str, before: _Reading, specification: Specification) -> Spe
         if today.constants.get(name) != digest:
             raise UsageError(f"the constant {name} has another value now")
     if claim in before.progress and not today.digests("Fairness") <= before.digests("Fairness"):
-        raise UsageError("the fairness, or a step that it is about, has changed")
+        raise UsageError("the fairness has changed")
     if claim == ASSERTIONS and not before.assertions <= today.assertions:
         raise UsageError("an Assert was changed or removed")
     if claim not in (*before.claims, DEADLOCK, ASSERTIONS):

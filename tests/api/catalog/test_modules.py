@@ -56,7 +56,7 @@ def violated(ran):
 )
 def test_a_constant_is_overridden(check, setting, states):
     ran = check("--set", setting)
-    assert (ran.status, ran.json["distinct"]) == (0, states)
+    assert (ran.status, ran.json["distinct_states"]) == (0, states)
 
 
 def test_further_model_values_are_new():
@@ -68,7 +68,7 @@ def test_a_set_that_is_a_definition_is_resized(check):
     edit("Lock.tla", "VARIABLES", "CONSTANTS c1, c2\nBoth == {c1, c2}\nVARIABLES")
     edit("Lock.cfg", "Clients = {c1, c2}", "c1 = c1 c2 = c2 Clients <- Both")
     assert check().json["parameters"]["Clients"] == 2
-    assert check("--set", "Clients=3").json["distinct"] == 9
+    assert check("--set", "Clients=3").json["distinct_states"] == 9
 
 
 @pytest.mark.usefixtures("no_manifest")
@@ -98,7 +98,7 @@ def test_the_command_and_the_trace_lead_back(quorate, check, monkeypatch, words)
     first = check(*words)
     again = quorate(*shlex.split(first.json["command"])[1:], "--json", "-")
     assert (first.status, violated(first)) == (1, ["Exclusive"])
-    for key in ("model", "parameters", "distinct", "violations", "command"):
+    for key in ("model", "parameters", "distinct_states", "violations", "command"):
         assert again.json[key] == first.json[key]
     monkeypatch.chdir("quorate-traces")
     assert quorate("replay", ".").status == 0
@@ -135,9 +135,9 @@ def test_a_property_is_selected_with_all_its_parts(check):
 )
 def test_a_reduction_is_on_unless_it_is_switched_off(check, engine, line, option, states):
     configure(line)
-    assert check("--engine", engine).json["distinct"] == states
+    assert check("--engine", engine).json["distinct_states"] == states
     whole = check("--engine", engine, option).json
-    assert (whole["distinct"], option in whole["command"]) == (7, True)
+    assert (whole["distinct_states"], option in whole["command"]) == (7, True)
 
 
 def test_a_recorded_count_is_about_the_instance_as_it_is(quorate):
@@ -186,8 +186,8 @@ def test_no_output_speaks_of_python(quorate, words):
         ("Lock.tla --property Exclusiv", "Exclusive"),
         ("Lock.tla --flaw hasty", "flaw"),
         ("Lock.cfg", "Lock.tla"),
-        ("two-phase --cfg Lock.cfg", "for a TLA+ module"),
-        ("two-phase --no-view", "for a TLA+ module"),
+        ("two-phase-commit --cfg Lock.cfg", "for a TLA+ module"),
+        ("two-phase-commit --no-view", "for a TLA+ module"),
     ],
 )
 def test_a_wrong_call(quorate, words, message):

@@ -38,7 +38,7 @@ def test_a_failure_points_at_the_module(quorate):
     (result,) = json.loads(Path("ci.sarif").read_text())["runs"][0]["results"]
     place = result["locations"][0]["physicalLocation"]
     assert (place["artifactLocation"]["uri"], place["region"]["startLine"]) == ("Lock.tla", 14)
-    assert 'file="Lock.tla"' in Path("ci.xml").read_text()
+    assert "at: Lock.tla:14" in Path("ci.xml").read_text()
 
 
 @pytest.mark.parametrize(
@@ -103,6 +103,7 @@ def test_an_old_promise_is_checked_on_the_new_steps(edits, expected):
 
 def test_more_fairness_does_not_keep_a_promise_of_progress():
     configure("PROPERTY Ends")
+    assert reviewed([BUG]) == []
     assert reviewed([("Lock.tla", "WF_", "SF_")]) == [("assumes other fairness now", "undecided")]
 
 
