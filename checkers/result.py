@@ -116,7 +116,7 @@ SWARM = "swarm"
 
 @dataclass(frozen=True)
 class SecondOpinion:
-    """The comparison of a compiled spec with its class under CPython.
+    """The comparison of a compiled spec with its source under an `interpreter`.
 
     They agree on the steps out of `states` states: on the first `depth` levels and along `runs`
     random runs or, if it is `whole`, everywhere. `failed`: both met the same failure, and stopped.
@@ -138,22 +138,24 @@ class SecondOpinion:
     store: str = ""
     shortest_runs: int = 0
     branches: int = 0
+    interpreter: str = "CPython"
 
     @property
     def summary(self) -> str:
         """The reach of the opinion, in words."""
+        who = self.interpreter
         if self.difference:
-            return f"CPython decides, since compiled code differs from it: {self.difference}"
+            return f"{who} decides, since compiled code differs from it: {self.difference}"
         if self.store:
-            return f"CPython decides, since {self.store}"
+            return f"{who} decides, since {self.store}"
         states = counted(self.states, "state")
-        told = f"confirmed by CPython on {states}" if self.states else "not confirmed by CPython"
+        told = f"confirmed by {who} on {states}" if self.states else f"not confirmed by {who}"
         if self.whole:
-            return f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"
+            return f"confirmed by {who} on {'all ' * (self.states != 1)}{states}"
         if self.obstacle:
             return f"{told}: {self.obstacle}"
         if self.failed:
-            return "confirmed by CPython up to the failure"
+            return f"confirmed by {who} up to the failure"
         parts = [counted(self.depth, "level"), counted(self.runs, "random run")]
         if self.branches:
             some = f"{self.shortest_runs:,} of {self.branches:,} actions and branches"

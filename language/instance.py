@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -50,6 +50,7 @@ from .values.universe import Universe
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .bound_parameters import SizeAttributes
     from .cpython.machine import SpecMachine
+    from .translated import TranslationCache, Translator
 
 _Properties = dict[str, tuple[Callable[..., Any], type | None]]
 
@@ -126,6 +127,22 @@ class Instance:
     def interpreter(self) -> str:
         """The name, for messages, of what runs the spec without compiling it."""
         return "CPython"
+
+    @property
+    def is_translatable(self) -> bool:
+        """True for an outline that has a `translator`."""
+        return False
+
+    def translator(
+        self,
+        properties: Sequence[str] | None,
+        cache: TranslationCache,
+        *,
+        exhaustive: bool = False,
+        symmetry: bool = False,
+    ) -> Translator:
+        """The source of compiled code for one search. Only an `exhaustive` one uses reductions."""
+        raise NotImplementedError
 
     def own_observable(self) -> ObservableSemantics | None:
         """The semantics for the judge of code, unless a class or an IR gives it."""

@@ -119,7 +119,8 @@ def check_json(check: CheckSummary) -> Json:
         **_attributes(check, "violations", "unproved"),
         "reason": result.reason or None,
         "coroutines": result.coroutines and as_json(result.coroutines),
-        "second_opinion": opinion and {**as_json(opinion), "lines": opinion.lines()},
+        "second_opinion": opinion
+        and {**_without(opinion, "interpreter"), "lines": opinion.lines()},
         "workers": max(check.inputs.workers, result.workers),
         "states_per_second": (result.distinct_states or 0) / result.seconds if counted else None,
         "resumable": result.resumable or None,

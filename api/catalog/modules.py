@@ -161,7 +161,7 @@ class ModuleModel(Model):
     @property
     def engines(self) -> tuple[str, ...]:
         """See `Model`."""
-        return "explore", PYTHON, SWARM
+        return "explore", PYTHON, SWARM, "bmc"
 
     @property
     def checks_deadlock(self) -> bool:

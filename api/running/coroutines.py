@@ -20,9 +20,9 @@ from ...language.instance import Instance
 from ...traces.trace import TraceMeta
 from ..catalog.registry import Model, with_class
 from ..catalog.settings import CheckSettings
-from .engines import EXPLORE, PROVE, CheckLimits
+from .engines import EXPLORE, PROVE, CheckLimits, in_place_of
 from .instances import runnable
-from .second_opinion import decided, in_place_of
+from .second_opinion import decided
 
 _RECHECK = 60.0
 """Seconds for the check that tells if a failing step of another command is a real one."""

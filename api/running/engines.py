@@ -7,12 +7,13 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ...checkers.result import PYTHON, SWARM, CheckResult, SymmetryObstacle
 from ...checkers.specs.second_opinion.entry_points import engine_alone
 from ...language.base.diagnostics import CompilerObstacle
 from ...language.instance import Instance
+from ...language.ir.capacity import Key
 from ...language.ir.nodes import PropertyKind, TrapKind
 from ...language.obstacles import obstacle_lines
 from ...language.outline import SLOWER
@@ -27,7 +28,12 @@ from ..observer import ProgressMeter, doing, notify, progress_meter, running_use
 from .advice import SpeedupAdvisor
 from .instances import build, implementation, under_python
 
+if TYPE_CHECKING:
+    from ...checkers.specs.cpython.search import CPythonStateSearch
+
 _LONG_SEARCH = 3.0  # seconds
+_UNASKED = 60.0
+"""Seconds of the plain engine in place of an engine that does not have to visit all states."""
 
 EXPLORE = "explore"
 PROVE = "prove"
@@ -111,6 +117,13 @@ def require_options(
         raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
 
 
+def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:
+    """The limits of the plain engine when it takes over from another."""
+    if limits.time_limit or engine in (EXPLORE, PYTHON, SWARM):
+        return limits
+    return replace(limits, time_limit=_UNASKED)
+
+
 def answer(
     engine: str,
     model: Model,
@@ -120,11 +133,16 @@ def answer(
     *,
     quiet: bool,
     obstacles: tuple[CompilerObstacle, ...] = (),
+    watch: Callable[[CPythonStateSearch], None] | None = None,
 ) -> CheckResult:
-    """Run an engine. `obstacles` have left the spec to CPython. Raises UsageError, SpecErrors."""
+    """Run an engine. `obstacles` have left the spec to CPython. Raises UsageError, SpecErrors.
+
+    The plain engine shows its search to `watch`.
+    """
     with progress_meter(quiet=quiet) as meter:
         progress = _ObstacleMeter(meter, obstacles) if obstacles else meter
-        result = _ENGINES[engine].start(_EngineInputs(model, instance, settings, limits, progress))
+        job = _EngineInputs(model, instance, settings, limits, progress, watch)
+        result = _ENGINES[engine].start(job)
     return replace(result, compiler_obstacles=obstacles)
 
 
@@ -154,6 +172,7 @@ class _EngineInputs:
     settings: CheckSettings
     limits: CheckLimits
     progress: ProgressMeter
+    watch: Callable[[CPythonStateSearch], None] | None = None
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -215,6 +234,7 @@ def _python(job: _EngineInputs) -> CheckResult:
         symmetry=settings.symmetry,
         progress=job.progress.say,
         announce=job.progress.tell,
+        watch=job.watch,
     )
     is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
     why = f"the spec runs under {job.instance.interpreter}"
@@ -342,6 +362,7 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
         limits=limits,
         watched=job.watched,
         compiled=job.instance.compiled,
+        capacities=job.instance.capacities,
     )
     first = limits.seed or 0
     searches = MultiSeedSearch(
@@ -363,11 +384,17 @@ def _with_seed(
     limits: CheckLimits,
     watched: TrapKind | None,
     compiled: bool,
+    capacities: Mapping[Key, int],
 ) -> CheckResult:
-    if compiled:
+    if compiled and model.classes:
         instance = build(model, settings.parameters, settings.flaws).watched(watched)
     else:
         instance = under_python(model, settings.parameters, settings.flaws)
+    if compiled and instance.is_translatable:
+        from ...checkers.specs.translated.cache import TranslationFiles
+
+        translator = instance.translator(settings.properties, TranslationFiles())
+        instance = translator.restored(capacities)
     limits = replace(limits, seed=seed)
     with progress_meter(quiet=True) as progress:
         return search(_EngineInputs(model, instance, settings, limits, progress))

@@ -40,11 +40,8 @@ from ..observer import (
     doing,
     progress_meter,
 )
-from .engines import EXPLORE, OF_STORES, PROVE, CheckLimits, answer
+from .engines import EXPLORE, OF_STORES, PROVE, CheckLimits, answer, in_place_of
 from .instances import runnable, under_python
-
-_UNASKED = 60.0
-"""Seconds of the plain engine in place of an engine that does not have to visit all states."""
 
 
 def decided(
@@ -60,6 +57,10 @@ def decided(
 
     Raises UsageError, SpecErrors.
     """
+    if instance.is_translatable and engine != PYTHON and limits.against is None:
+        from .translated.choice import OutlineCheck
+
+        return instance, OutlineCheck(engine, model, instance, settings, limits, quiet).result()
     if not instance.compiled:
         if engine == EXPLORE and (given := list(limits.given("cluster", *OF_STORES))):
             advice = f"Leave it out, or change what is {instance.refusal}"
@@ -224,13 +225,6 @@ class _CompiledCheck:
         if self.engine == PROVE:
             own = unproved(own)
         return instance, replace(own, second_opinion=opinion)
-
-
-def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:
-    """The limits of the plain engine when it takes over from another."""
-    if limits.time_limit or engine in (EXPLORE, PYTHON, SWARM):
-        return limits
-    return replace(limits, time_limit=_UNASKED)
 
 
 def require_same(

@@ -90,7 +90,7 @@ def _obstacles(result: CheckResult) -> Iterator[Line]:
     obstacles = result.compiler_obstacles
     if len(obstacles) > 1:
         yield from map(Text, obstacle_lines(obstacles))
-    elif obstacles and result.not_compiled:
+    elif obstacles and obstacles[0].advice and result.not_compiled:
         yield Text(f"  instead: {obstacles[0].advice}")
 
 

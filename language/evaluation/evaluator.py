@@ -87,14 +87,18 @@ class IREvaluator:
 
     def initial_states(self) -> list[State | Trap]:
         """The states after `start`, for each of its choices; a trap where one cannot be made."""
+        return list(self.each_initial_state())
+
+    def each_initial_state(self) -> Iterator[State | Trap]:
+        """The `initial_states`, one by one."""
         variables: dict[str, Value] = {}
         try:
             for variable in self.spec.variables:
                 frame = EvaluationFrame({}, None, {})
                 variables[variable.name] = self._value(variable.initial, frame)
         except Trapped as trapped:
-            return [trapped.trap]
-        return [self._target(outcome) for outcome in self._outcomes(self.spec.start, variables, {})]
+            return iter([trapped.trap])
+        return map(self._target, self._outcomes(self.spec.start, variables, {}))
 
     def successors(self, state: State) -> list[Transition]:
         """Every enabled transition, in canonical order."""
@@ -186,16 +190,16 @@ class IREvaluator:
 
     def fairness_enabled(self, fairness_name: str, state: State) -> list[tuple[Value, ...]]:
         """See `FairnessSemantics`."""
-        return list(self._fair_targets(fairness_name, state))
+        return list(self.fair_targets(fairness_name, state))
 
     def fairness_taken(
         self, fairness_name: str, state: State, after: State
     ) -> list[tuple[Value, ...]]:
         """See `FairnessSemantics`."""
-        targets = self._fair_targets(fairness_name, state)
+        targets = self.fair_targets(fairness_name, state)
         return [case for case in targets if after in targets[case]]
 
-    def _fair_targets(self, name: str, state: State) -> dict[tuple[Value, ...], list[State]]:
+    def fair_targets(self, name: str, state: State) -> dict[tuple[Value, ...], list[State]]:
         """The other states to which the step of a fairness leads, by its arguments."""
         step = self._fair_steps[name]
         names = [parameter.name for parameter in step.parameters]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
 from pathlib import Path
@@ -29,6 +29,7 @@ from .syntax.configuration import Assignment, parse_configuration
 if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
     from ..semantics import ObservableSemantics
+    from ..translated import TranslationCache, Translator
 
 
 @dataclass(frozen=True)
@@ -156,6 +157,27 @@ class ModuleInstance(Instance):
     def interpreter(self) -> str:
         """See `Instance`."""
         return "the evaluator"
+
+    @property
+    def is_translatable(self) -> bool:
+        """See `Instance`."""
+        return self.specification.init is not None
+
+    def translator(
+        self,
+        properties: Sequence[str] | None,
+        cache: TranslationCache,
+        *,
+        exhaustive: bool = False,
+        symmetry: bool = False,
+    ) -> Translator:
+        """See `Instance`."""
+        from .compiled.translator import ModuleTranslator, restricted
+
+        semantics = self.evaluator()
+        assert isinstance(semantics, ModuleSemantics)
+        part = restricted(self.specification, properties, exhaustive=exhaustive, symmetry=symmetry)
+        return ModuleTranslator(self, semantics, part, cache)
 
     def own_observable(self) -> ObservableSemantics:
         """See `Instance`."""

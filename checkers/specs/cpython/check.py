@@ -46,7 +46,7 @@ _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
 _FOR_RUNS = 0.2  # of the time so far, for the runs that tell what is bounded
 _RARITY = 20  # A look for growth is followed by a search that takes so many times as long.
-_UNDER_VIEW = "a cycle of views need not be a run, so progress is not judged; use --no-view"
+UNDER_VIEW = "a cycle of views need not be a run, so progress is not judged; use --no-view"
 _ONLY_ASSUMPTIONS = "every assumption is true, and there is no behaviour to search"
 
 
@@ -61,10 +61,11 @@ def check(
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
     search: CPythonStateSearch | None = None,
+    watch: Callable[[CPythonStateSearch], None] | None = None,
 ) -> CheckResult:
     """Check the named properties, or all. `meta` describes the instance for its traces.
 
-    A `search` takes the place of the one that goes level by level.
+    A `search` takes the place of the one that goes level by level. `watch` sees it at work.
     Raises UsageError for an unknown name, DeclarationError for a spec that has no meaning.
     """
     known = [*machine.rules.claims, *machine.rules.refinements]
@@ -90,6 +91,7 @@ def check(
         )
     left = [name for name in every if properties is not None and name not in properties]
     under_way = _CPythonModelCheck(search, meta, names, left)
+    search.watch = watch
     search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered():
         result = under_way.result()
@@ -227,7 +229,7 @@ class _CPythonModelCheck:
         if self._search.reduction is None:
             return cycles.answer(self._search, claim)
         if self._machine.reduction(symmetry=False) is not None:
-            return cycles.LivenessVerdict(open=_UNDER_VIEW)
+            return cycles.LivenessVerdict(open=UNDER_VIEW)
         whole, stop = self._without_symmetry
         if stop or whole.failures:
             why = stop or "a step fails there: use --no-symmetry"
@@ -240,6 +242,7 @@ class _CPythonModelCheck:
         """A search for progress, since symmetry both hides and invents cycles, and its limit."""
         whole = CPythonStateSearch(self._machine, (), self._search.limits, graph=True)
         whole.deadline = self._search.deadline
+        whole.watch = self._search.watch
         whole.on_tick = self._search.on_tick
         stop = whole.run()
         if stop == INTERRUPTED:

@@ -113,6 +113,7 @@ class CPythonStateSearch:
         self.left_out: Counter[str] = Counter()
         self.failures: dict[str, EvidenceRun] = {}
         self.witnesses: dict[str, EvidenceRun] = {}
+        self.watch: Callable[[CPythonStateSearch], None] | None = None
         self.on_tick: Callable[[], None] = lambda: None
         self.deadline, self._next_check = Deadline(limits.seconds), Deadline(_CHECK_EVERY)
         self._numbers: dict[MachineState | tuple[MachineState, Images], int] = {}
@@ -160,6 +161,8 @@ class CPythonStateSearch:
             raise LimitReached(reason, Limit.STATES)
         if limits.seconds is not None and self.deadline.is_over:
             raise LimitReached(f"the limit of {counted(limits.seconds, 'second')} was reached")
+        if self.watch is not None:
+            self.watch(self)
         if self._next_check.is_over:
             self._next_check, free = Deadline(_CHECK_EVERY), free_memory()
             most = limits.memory or 0.8 * self._free

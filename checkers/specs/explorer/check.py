@@ -18,7 +18,7 @@ from ..capacity import retries_with_capacity
 from .attempt import ExplorationAttempt, ExplorerOptions, goals_of
 from .compiled import CompiledCheck, restricted_to
 from .judging.summary import ENGINE
-from .narrowing.scans import is_recodable, loses_room, recoder
+from .narrowing.scans import has_same_shapes, is_recodable, loses_room, recoder
 from .narrowing.widths import DECLARED, Widths, has_slack
 from .states.layout import LayoutError, StateLayout
 from .symmetry_reduction import Doubted, SymmetryRules, SymmetryUnsound
@@ -248,7 +248,11 @@ class _Attempts:
         from .width_choice import widths_after_growth
 
         try:
+            before = self._instance.ir
             self._instance.grow(short)
+            if self._instance.spec is None and not has_same_shapes(before, self._instance.ir):
+                self._last.growth.begins_anew(short)
+                return self._first_code()  # The stored states mean nothing to the new IR.
             grown = self._following(widths_after_growth(compiled, search.findings))
         except (CapacityLimitReached, SpecErrors):
             raise short from None

@@ -17,7 +17,7 @@ from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict
 from .aliasing import may_differ
 
 if TYPE_CHECKING:
-    from .comparison import CompilerCrossCheck
+    from .sampling import CrossCheck
 
 _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
@@ -39,21 +39,18 @@ def awaited(task: BackgroundTask[Opinion], seconds: float, kind: Callable[..., O
         task.close()
 
 
-class BackgroundCrossCheck:
-    """Compares a compiled instance with the one that `python` makes, while the block runs.
+class BackgroundComparison:
+    """Runs the comparison of a compiled instance that `compare` makes, while the block runs.
 
     `seconds` are of processor time; infinity asks for all states, and 0 for none.
     """
 
     def __init__(
-        self,
-        instance: Instance,
-        python: Callable[[], Instance],
-        properties: Sequence[str] | None,
-        seconds: float,
+        self, instance: Instance, compare: Callable[[], CrossCheck], seconds: float
     ) -> None:
-        self._instance, self._python = instance, python
-        self._properties, self._seconds = properties, seconds
+        self._instance = instance
+        self._compare = compare
+        self._seconds = seconds
         self._background = self._begun(lambda one: one.searched(seconds)) if seconds else None
 
     def __enter__(self) -> Self:
@@ -63,21 +60,15 @@ class BackgroundCrossCheck:
         if self._background is not None:
             self._background.close()
 
-    def _begun(
-        self, work: Callable[[CompilerCrossCheck], SecondOpinion]
-    ) -> BackgroundTask[SecondOpinion]:
-        from .comparison import CompilerCrossCheck
-
+    def _begun(self, work: Callable[[CrossCheck], SecondOpinion]) -> BackgroundTask[SecondOpinion]:
         def compared() -> SecondOpinion:
             try:
-                outline = self._python().ir
+                comparison = self._compare()
             except SpecErrors as errors:
                 return SecondOpinion(obstacle=errors.diagnostics[0].message)
             except UsageError as error:
                 return SecondOpinion(obstacle=str(error))
-            assert isinstance(outline, SpecOutline)
-            machine = outline.semantics.machine
-            return work(CompilerCrossCheck(self._instance, machine, self._properties))
+            return work(comparison)
 
         return BackgroundTask(compared)
 
@@ -122,10 +113,14 @@ class BackgroundCrossCheck:
             if found.difference:
                 return found
         exact = result.engine == "explore" and result.verdict is Verdict.HOLDS
+        interpreter = self._instance.interpreter
         if exact and found.failed:
-            return replace(found, difference="a claim fails under CPython, and not in the search")
+            told = f"a claim fails under {interpreter}, and not in the search"
+            return replace(found, difference=told)
         if exact and found.whole and (result.distinct_states or 0) > found.states:
-            told = f"it reaches {result.distinct_states:,} states, and CPython {found.states:,}"
+            told = (
+                f"it reaches {result.distinct_states:,} states, and {interpreter} {found.states:,}"
+            )
             return replace(found, difference=told)
         traces = [one.trace for one in result.violations if one.trace and one.kind != "inductive"]
         traces = [one for one in traces if one.meta.parameters == stored(self._instance.parameters)]
@@ -134,3 +129,27 @@ class BackgroundCrossCheck:
         along = self.along(traces)
         failed = found.failed or along.failed
         return replace(found, difference=along.difference, obstacle=along.obstacle, failed=failed)
+
+
+class BackgroundCrossCheck(BackgroundComparison):
+    """Compares a compiled instance with the one that `python` makes."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        python: Callable[[], Instance],
+        properties: Sequence[str] | None,
+        seconds: float,
+    ) -> None:
+        if seconds:
+            from . import comparison  # noqa: F401 - once for all the processes that compare
+
+        def compare() -> CrossCheck:
+            from .comparison import CompilerCrossCheck
+
+            outline = python().ir
+            assert isinstance(outline, SpecOutline)
+            machine = outline.semantics.machine
+            return CompilerCrossCheck(instance, machine, properties)
+
+        super().__init__(instance, compare, seconds)

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import random
-import time
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -25,24 +22,16 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import LimitReached
 from ....traces.formatting import show_briefly, step_text
-from ....traces.trace import Trace
-from ...result import SecondOpinion, ShortestRun
+from ...result import SecondOpinion
 from .aliasing import cause_of
-from .compiled import MemoizedEvaluator, Numbers
-from .steps import (
-    AbstractCrossChecker,
-    CrossCheckUnavailable,
-    SemanticsMismatch,
-    StatePair,
-    StepCrossChecker,
-)
+from .compiled import MemoizedEvaluator
+from .sampling import CrossCheck, CrossCheckUnavailable, SemanticsMismatch, StatePair
+from .steps import AbstractCrossChecker, StepCrossChecker
 
-_BY_LEVELS = 0.8  # of the time; random runs get the rest
-_LONGEST_RUN = 200
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 
 
-class CompilerCrossCheck:
+class CompilerCrossCheck(CrossCheck):
     """Holds a compiled instance against a machine, in its steps and in the named properties."""
 
     def __init__(
@@ -56,59 +45,13 @@ class CompilerCrossCheck:
         self._of_states = [one for one in claims if not one.kind.of_steps]
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
-        self._compiled = MemoizedEvaluator(instance.ir, AutoCapacityEvaluator(instance, instance))
+        super().__init__(MemoizedEvaluator(instance.ir, AutoCapacityEvaluator(instance, instance)))
         self._abstract: dict[str, AbstractCrossChecker] = {}
         self._allowed: dict[Snapshot, bool] = {}
-        self._states: set[Numbers] = set()
         self._at: StatePair | None = None
-        self._depth = self._runs = 0
-        self._whole = self._failed = False
 
-    def searched(self, seconds: float) -> SecondOpinion:
-        """Compare level by level for some processor time. When it runs short, take random runs."""
-        return self._opinion(partial(self._search, time.thread_time(), seconds))
-
-    def continued(self, trace: Trace, seconds: float) -> SecondOpinion:
-        """Compare along the run of a trace, and then level by level from its end."""
-        end = time.thread_time() + max(seconds, 1)
-
-        def work() -> None:
-            after = self._follow(trace, end)
-            self._search(time.thread_time(), seconds, after)
-
-        return replace(self._opinion(work), whole=False)
-
-    def walked(self, steps: int) -> SecondOpinion:
-        """Compare along random runs, for a number of steps."""
-        left = iter(range(steps, 0, -1))
-        return self._opinion(lambda: self._wander(self._starts(), lambda: bool(next(left, 0))))
-
-    def followed(self, traces: Iterable[Trace], seconds: float) -> SecondOpinion:
-        """Compare along the runs of some traces of the compiled spec, for some processor time."""
-        end = time.thread_time() + seconds
-        return self._opinion(lambda: list(map(partial(self._follow, end=end), traces)))
-
-    def retraced(self, runs: Sequence[ShortestRun], seconds: float) -> SecondOpinion:
-        """Compare the actions that some runs take, for some processor time."""
-        end = time.thread_time() + seconds
-        done: list[ShortestRun] = []
-
-        def work() -> None:
-            starts, after = self._starts(), dict[tuple[Snapshot, str], list[StatePair]]()
-            for run in runs:
-                visits = starts
-                for state, action in zip(run.states, run.actions, strict=True):
-                    if time.thread_time() > end:
-                        return
-                    numbers = self._compiled.numbered(state)
-                    here = {(one.snapshot, action): one for one in visits if one.state == numbers}
-                    after |= {
-                        k: self._expand(one, action) for k, one in here.items() if k not in after
-                    }
-                    visits = [one for key in here for one in after[key]]
-                done.append(run)
-
-        return replace(self._opinion(work), shortest_runs=len(done))
+    def _has_failed(self) -> bool:
+        return self._failed or self._comparer.ended
 
     def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
         difference = obstacle = ""
@@ -138,45 +81,7 @@ class CompilerCrossCheck:
         allowed = filter(self._judge, self._comparer.starts())
         return list({one.snapshot: one for one in allowed}.values())
 
-    def _search(self, begun: float, seconds: float, given: list[StatePair] | None = None) -> None:
-        level = starts = self._starts() if given is None else given
-        while not (self._failed or self._comparer.ended):
-            if not level:
-                self._whole = True
-                return
-            following: list[StatePair] = []
-            for visit in level:
-                if time.thread_time() - begun > _BY_LEVELS * seconds:
-                    self._wander(starts, lambda: time.thread_time() - begun < seconds)
-                    return
-                following += self._expand(visit, new=True)
-            level, self._depth = following, self._depth + 1
-
-    def _wander(self, starts: list[StatePair], goes_on: Callable[[], bool]) -> None:
-        """Take random runs. Each action that is enabled is as likely as any other."""
-        chance, options, length = random.Random(0), list[list[StatePair]](), 0
-        while starts and goes_on():
-            if not options or length == _LONGEST_RUN:
-                options, length, self._runs = [starts], 0, self._runs + 1
-            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[StatePair]]()
-            for one in self._expand(visit):
-                if one.label is not None and one.snapshot != visit.snapshot:
-                    by_action.setdefault(one.label.action, []).append(one)
-            options, length = list(by_action.values()), length + 1
-
-    def _follow(self, trace: Trace, end: float) -> list[StatePair]:
-        """Return the states one step after a trace. A lasso is followed twice around its loop."""
-        again = trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso
-        visits = self._starts()
-        for state in map(self._compiled.numbered, trace.states + again):
-            if time.thread_time() > end:
-                raise CrossCheckUnavailable("there was no time for all of the counterexample")
-            here = {one.snapshot: one for one in visits if one.state == state}
-            visits = [one for visit in here.values() for one in self._expand(visit)]
-        return visits
-
     def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
-        """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
         self._at, found = visit, []
         for one in self._comparer.successors(visit, only):
             self._at, seen = one, one.snapshot in self._allowed

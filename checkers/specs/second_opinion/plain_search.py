@@ -25,6 +25,7 @@ def search_under_cpython(
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,
     search: CPythonStateSearch | None = None,
+    watch: Callable[[CPythonStateSearch], None] | None = None,
 ) -> CheckResult:
     """The plain engine alone. See `under_python`."""
     outline = instance.ir
@@ -44,6 +45,7 @@ def search_under_cpython(
             progress=progress,
             announce=announce,
             search=search,
+            watch=watch,
         )
     violations = tuple(_explained(one, instance) for one in result.violations)
     return replace(result, violations=violations, not_compiled=instance.not_compiled)

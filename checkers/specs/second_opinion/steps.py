@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any
 
 from ....language.base.kinds import Kind
 from ....language.cpython.machine import SpecMachine
@@ -14,28 +14,11 @@ from ....language.machine import MachineStep, PrunedStep
 from ....language.reference import same_failure
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap
-from ....traces.differences import state_differences
-from ....traces.formatting import show_briefly, step_text
+from ....traces.formatting import step_text
 from .compiled import MemoizedEvaluator, Numbers
+from .sampling import CrossCheckUnavailable, SemanticsMismatch, StatePair, difference_between
 
 _START = Label("start", Kind.INTERNAL)
-
-
-class StatePair(NamedTuple):
-    """A state of both sides, and the way there."""
-
-    snapshot: Snapshot
-    state: Numbers
-    before: StatePair | None = None
-    label: Label | None = None
-
-
-class SemanticsMismatch(Exception):
-    """The two sides differ. The argument says how."""
-
-
-class CrossCheckUnavailable(Exception):
-    """CPython cannot be asked. The argument says why."""
 
 
 class StepCrossChecker:
@@ -129,20 +112,8 @@ class StepCrossChecker:
             raise SemanticsMismatch(f"{where}, the step fails {how} {side} ({trap.message})")
         ours = [self.values(one.snapshot) for one in found]
         compiled = [self.compiled.state(one) for one in theirs]  # type: ignore[arg-type]
-        raise SemanticsMismatch(f"{where}, {self._told(ours, compiled)}")
-
-    def _told(self, own: list[State], theirs: list[State]) -> str:
-        ours = next((one for one in own if one not in theirs), None)
-        other = next((one for one in theirs if one not in own), None)
-        if ours is None or other is None:
-            side = "CPython" if other is None else "compiled code"
-            return f"there is a next state that only {side} has"
-        named = (dict(zip(self.compiled.names, one, strict=True)) for one in (ours, other))
-        for found in state_differences(*named):
-            left, right = (", ".join(side) or "nothing" for side in (found.left, found.right))
-            verb = "has" if found.elements else "is"
-            return f"{found.field} {verb} {left} under CPython and {right} when compiled"
-        return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
+        told = difference_between(self.compiled.names, ours, compiled, "CPython")
+        raise SemanticsMismatch(f"{where}, {told}")
 
 
 class AbstractCrossChecker:

@@ -14,6 +14,11 @@ class ValueOrder:
     def __init__(self, names: Iterable[str]) -> None:
         self._ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
 
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names, in order."""
+        return tuple(self._ranks)
+
     def rank(self, name: str) -> int:
         """The position of a name. Strings that a spec builds share the last."""
         return self._ranks.get(name, len(self._ranks))

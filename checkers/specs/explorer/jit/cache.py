@@ -21,7 +21,7 @@ LIMIT = 512 << 20
 """Bytes of all entries: beyond them, those that were not used for longest go."""
 
 _ENTRY = re.compile(
-    r"[0-9a-f]{40}\.(obj|json|verdict)|kernels-(narrow|wide|graph|swarm)-[0-9a-f]{24}\.(o|bc)"
+    r"[0-9a-f]{40}\.(obj|json|verdict|ir)|kernels-(narrow|wide|graph|swarm)-[0-9a-f]{24}\.(o|bc)"
     r"|dataclasses-[0-9a-f]{8}\.code"
 )
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept

@@ -9,6 +9,7 @@ from .....language.base.diagnostics import Code, Diagnostic, SpecErrors
 from .....language.ir.capacity import OutOfCapacity, StringFact
 from .....language.ir.nodes import PropertyKind
 from .....language.ir.walk import parts_of
+from .....traces.claims.verification import trapping_property
 from ....errors import InternalDisagreement
 from ... import assertions
 from ..bfs.paths import path_to
@@ -123,10 +124,22 @@ class ViolationReporter:
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self.verdicts.add(assertions.failure(trace))
             return
+        if self.compiled.instance.provisional and self.compiled.instance.spec is None:
+            self._evaluate_properties(finding)
         level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
         path = self._path(finding.before, level)
         trace, cause, _ = self.witness.property_trap(path)
         self.verdicts.add(assertions.failure(trace, cause))
+
+    def _evaluate_properties(self, finding: SearchHit) -> None:
+        """Raise OutOfCapacity if that is why a property has no value."""
+        compiled = self.compiled
+        instance = compiled.instance
+        state = compiled.unpack(finding.before)
+        after = compiled.unpack(finding.after) if finding.kind is HitKind.STEP_TRAP else None
+        trapping_property(
+            instance.evaluator(), instance.universe, compiled.properties, (), state, after
+        )
 
     def _path(self, state: Words, level: int) -> list[Words]:
         """A shortest run of representatives to a state."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+from pathlib import Path
 from typing import Any
 
 from .....language.instance import Instance
@@ -33,13 +34,16 @@ class RememberedRoom:
 
     def __init__(self, instance: Instance, *options: object) -> None:
         """`options` are all that decide which states a search of the instance meets."""
+        self._options = options
+        self._first_ir = instance.ir
         self._path = None
         if has_slack(instance.ir) or instance.provisional:
-            text = f"room {options} {fingerprint(instance.ir)}"
-            self._path = (
-                cache_directory() / f"{hashlib.sha256(text.encode()).hexdigest()[:40]}.json"
-            )
+            self._path = self._path_for(instance)
         self._known = self._path and read(self._path)
+
+    def _path_for(self, instance: Instance) -> Path:
+        text = f"room {self._options} {fingerprint(instance.ir)}"
+        return cache_directory() / f"{hashlib.sha256(text.encode()).hexdigest()[:40]}.json"
 
     def take(self, instance: Instance) -> Widths:
         """The widths of the last search, if there was one. The instance gets its capacities."""
@@ -53,6 +57,8 @@ class RememberedRoom:
         text = json.dumps(stored_room(instance, widths)).encode()
         if self._path and (entry := _digest(text) + b"\n" + text) != self._known:
             write(self._path, entry)
+            if instance.spec is None and instance.ir is not self._first_ir:
+                write(self._path_for(instance), entry)  # The next search begins with this IR.
 
 
 def _digest(text: bytes) -> bytes:

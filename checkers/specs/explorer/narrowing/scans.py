@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection
 from functools import lru_cache, partial
 
 from .....language.ir import types
+from .....language.ir.nodes import SpecIR
 from .....language.ir.signatures import fits, max_size
 from .....language.ir.walk import inner_types
 from ..jit.codegen import FAST, QUICK, LinkedCode, linked, object_code
@@ -147,6 +148,12 @@ def is_recodable(old: StateLayout, new: StateLayout) -> bool:
     """True if two layouts differ only in the ranges of ints and in capacities."""
     kinds = ([(n, _shape(p.layout.kind)) for n, p in one.parts.items()] for one in (old, new))
     return next(kinds) == next(kinds)
+
+
+def has_same_shapes(old: SpecIR, new: SpecIR) -> bool:
+    """True if the variables of two specs differ only in the ranges of ints and in capacities."""
+    before, after = ([_shape(own.type) for own in spec.variables] for spec in (old, new))
+    return before == after
 
 
 def loses_room(old: StateLayout, new: StateLayout) -> bool:

@@ -1,0 +1,119 @@
+"""Runs an engine on a translation, with the machine's second opinion beside it."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, replace
+from functools import partial
+
+from ....checkers.errors import InternalDisagreement
+from ....checkers.result import CheckResult, SecondOpinion, Verdict
+from ....checkers.specs.cpython.check import UNDER_VIEW
+from ....checkers.specs.second_opinion.background import BackgroundComparison
+from ....checkers.specs.second_opinion.budgets import budget
+from ....checkers.specs.translated import results
+from ....checkers.specs.translated.comparison import TranslationCrossCheck
+from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
+from ....language.instance import Instance
+from ....language.translated import TranslatedInstance
+from ....support.omissions import OmissionKind
+from ...catalog.registry import Model
+from ...catalog.settings import CheckSettings
+from ...observer import current_observer, doing
+from ..engines import EXPLORE, CheckLimits, answer
+
+
+@dataclass
+class CompiledSearch:
+    """The check of an `original` instance, through its translation."""
+
+    engine: str
+    model: Model
+    original: Instance
+    compiled: TranslatedInstance
+    settings: CheckSettings
+    limits: CheckLimits
+    quiet: bool
+
+    def __post_init__(self) -> None:
+        self._seconds = budget(self.limits.confirm)
+        self._names = tuple(claim.name for claim in self.compiled.ir.properties)
+
+    def outcome(self) -> CheckResult | SecondOpinion | None:
+        """The result or, if the plain engine has to decide, any opinion that says why.
+
+        Raises SpecErrors if the spec cannot be compiled after all.
+        """
+        compiled = self.compiled
+        if results.failure_at_start(self.original, compiled.machine, self._names):
+            return None
+        first_ir = compiled.ir
+        try:
+            with self._comparison() as comparison:
+                found = self._search()
+                result = self._completed(results.confirmed(found, self.original, compiled))
+                compiled.remember(has_ended=not found.cut_short)
+                if found.interrupted:
+                    return result
+                if compiled.ir is first_ir:
+                    return self._weighed(result, found, comparison)
+            with self._comparison() as comparison:  # Wider types may have other code.
+                return self._weighed(result, found, comparison)
+        except InternalDisagreement as disagreement:
+            return SecondOpinion(difference=str(disagreement), interpreter=compiled.interpreter)
+
+    def _comparison(self) -> BackgroundComparison:
+        compare = partial(TranslationCrossCheck, self.compiled, self._seconds / 2)
+        return BackgroundComparison(self.compiled, compare, self._seconds)
+
+    def _weighed(
+        self, result: CheckResult, found: CheckResult, comparison: BackgroundComparison
+    ) -> CheckResult | SecondOpinion:
+        if not self.quiet:
+            current_observer().idle()
+        with doing(f"asking {self.compiled.interpreter} for a second opinion"):
+            opinion = comparison.opinion(found)
+        opinion = replace(opinion, interpreter=self.compiled.interpreter)
+        return opinion if opinion.difference else replace(result, second_opinion=opinion)
+
+    def _search(self) -> CheckResult:
+        """Run the engine. Symmetry hides and invents cycles, so progress gets a search without."""
+        ir = self.compiled.ir
+        settings = replace(self.settings, properties=self._names, symmetry=ir.trusts_symmetry)
+        limits = replace(
+            self.limits, shortest_runs=0 if self._seconds == math.inf else self._seconds
+        )
+        progress = tuple(claim.name for claim in ir.properties if claim.kind.of_runs)
+        if not (progress and ir.trusts_symmetry):
+            return self._run(settings, limits)
+        others = tuple(name for name in self._names if name not in progress)
+        safety = self._run(replace(settings, properties=others), limits)
+        if safety.verdict is not Verdict.HOLDS:
+            return results.left_open(safety, progress, "")
+        ir = self.compiled.ir
+        settings = replace(settings, properties=progress, symmetry=False, deadlock=False)
+        limits = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
+        whole = self._run(settings, limits)
+        if self.compiled.ir is not ir:
+            safety = replace(safety, shortest_runs=())  # Their states have the earlier types.
+        return results.with_progress(safety, whole, progress)
+
+    def _run(self, settings: CheckSettings, limits: CheckLimits) -> CheckResult:
+        result = answer(self.engine, self.model, self.compiled, settings, limits, quiet=self.quiet)
+        if result.at_capacity and self.engine == EXPLORE and not limits.time_limit:
+            raise SpecErrors([Diagnostic(Code.SIZE, result.reason, None)])
+        return result
+
+    def _completed(self, result: CheckResult) -> CheckResult:
+        machine = self.compiled.machine
+        asked = self.settings.properties
+        wanted = [name for name in machine.rules.claims if asked is None or name in asked]
+        left = [name for name in wanted if name not in self._names]
+        if self.engine != EXPLORE:
+            result = results.left_open(result, left, f"only --engine {EXPLORE} judges its fairness")
+            result = result.omitting(*OmissionKind.UNJUDGED_PROPERTY.each(left))
+            return results.completed(result, machine, asked)
+        is_reduced = bool(self.settings.symmetry) and not result.symmetry_obstacles
+        if reduction := machine.reduction(symmetry=is_reduced):
+            result = result.omitting(*reduction.assumptions)
+        return results.completed(results.left_open(result, left, UNDER_VIEW), machine, asked)

@@ -1,0 +1,238 @@
+"""Compares a translation with its machine, state by state."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Hashable, Sequence
+from functools import cache, partial
+from typing import Any
+
+from ....language.evaluation.evaluator import IREvaluator
+from ....language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
+from ....language.translated import TranslatedInstance
+from ....language.values.domains import values_of
+from ....language.values.labels import Label, Trap, Trapped
+from ....traces.formatting import step_text
+from ...result import SecondOpinion
+from ..second_opinion.compiled import MemoizedEvaluator, Numbers
+from ..second_opinion.sampling import (
+    CrossCheck,
+    CrossCheckUnavailable,
+    SemanticsMismatch,
+    StatePair,
+    difference_between,
+)
+
+
+class TranslationCrossCheck(CrossCheck):
+    """Holds a translation against its machine. `seconds` limit the work on initial states.
+
+    A trap that only the translation has is no difference: a search that meets it widens the types.
+    """
+
+    def __init__(self, instance: TranslatedInstance, seconds: float) -> None:
+        ir = instance.ir
+        self._evaluator = IREvaluator(ir, instance.universe)
+        super().__init__(MemoizedEvaluator(ir, lambda work: work(self._evaluator)))
+        self._instance = instance
+        self._seconds = seconds
+        self._machine = instance.machine
+        self._side = f"under {instance.interpreter}"
+        self._claims = [self._machine.rules.claims[claim.name] for claim in ir.properties]
+        self._decoded = cache(lambda numbers: instance.decoded(self._compiled.state(numbers)))
+        self._visible = [
+            at for at, name in enumerate(self._compiled.names) if name not in ir.hidden
+        ]
+        self._view = self._machine.reduction(symmetry=False) if ir.hidden else None
+        self._allowed: dict[Numbers, bool] = {}
+        self._view_of: dict[Numbers, Hashable] = {}
+        self._encoding_of: dict[Hashable, Numbers] = {}
+        self._has_gaps = False
+
+    def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
+        difference = obstacle = ""
+        with self._machine.entered():
+            try:
+                work()
+            except SemanticsMismatch as differs:
+                difference = str(differs)
+            except CrossCheckUnavailable as error:
+                obstacle = str(error)
+        return SecondOpinion(
+            states=len(self._states),
+            whole=self._whole and not self._has_gaps,
+            depth=self._depth,
+            runs=self._runs,
+            failed=self._failed,
+            difference=difference,
+            obstacle=obstacle,
+        )
+
+    # Steps
+
+    def _starts(self) -> list[StatePair]:
+        own: Any = dict.fromkeys(self._machine.initial_states())
+        end = time.thread_time() + self._seconds
+        has_error = any(isinstance(state, Trap) for state in own)
+        theirs: list[MachineState] = []
+        found = []
+        for state in self._evaluator.each_initial_state():
+            if isinstance(state, Trap) or time.thread_time() > end:
+                self._has_gaps = True
+                self._failed |= has_error
+                return found
+            numbers = self._compiled.numbered(state)
+            visit = StatePair(self._decoded(numbers), numbers)
+            theirs.append(visit.snapshot)
+            if has_error:
+                continue
+            if visit.snapshot not in own:
+                break
+            if self._judge(visit) and self._is_new(visit):
+                found.append(visit)
+        if has_error:
+            raise SemanticsMismatch(f"at the start, the step fails only {self._side}")
+        self._require_same(own, theirs, "at the start")
+        return found
+
+    def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
+        followed = []
+        for name in [only] if only else self._machine.rules.actions:
+            followed += self._successors(visit, name)
+        for fairness in () if only else self._instance.ir.fairness:
+            formula = self._machine.rules.fairness[fairness.name].formula
+            if formula is not None and fairness.step is not None:
+                self._compare_fairness(fairness.name, formula, visit, followed)
+        self._states.add(visit.state)
+        return [after for after in followed if self._is_new(after) or not new]
+
+    def _successors(self, visit: StatePair, action: str) -> list[StatePair]:
+        """Compare the steps of an action, and return those that a search follows."""
+        machine = self._machine
+        own = machine.steps(visit.snapshot, [machine.rules.actions[action]])
+        ends: list[Any] = [end for _, end in self._compiled.successors(action, visit.state).steps]
+        if not (own or ends):
+            return []
+        failure = next((step for step in own if isinstance(step.target, Trap)), None)
+        if any(isinstance(end, Trap) for end in ends):
+            self._has_gaps = True
+            self._failed |= failure is not None
+            return []
+        if failure is not None:
+            raise self._only_own(failure)
+        labels: dict[Any, Label] = {step.target: step.label for step in own}
+        self._require_same(labels, list(map(self._decoded, ends)), f"after {action}")
+        pairs = ((self._decoded(end), end) for end in dict.fromkeys(ends))
+        found = [StatePair(state, end, visit, labels[state]) for state, end in pairs]
+        for after in found:
+            for claim in (claim for claim in self._claims if claim.kind.of_steps):
+                self._compare_claim(claim, (visit, after))
+        return list(filter(self._judge, found))
+
+    def _only_own(self, step: MachineStep) -> SemanticsMismatch:
+        assert isinstance(step.target, Trap)
+        told = f"the step fails only {self._side} ({step.target.message})"
+        return SemanticsMismatch(f"after {step_text(step.label)}, {told}")
+
+    def _require_same(
+        self, own: Collection[MachineState], theirs: Collection[MachineState], where: str
+    ) -> None:
+        if set(own) != set(theirs):
+            machine = self._machine
+            ours, others = (list(map(machine.shown, side)) for side in (own, theirs))
+            told = difference_between(machine.variables, ours, others, self._instance.interpreter)
+            raise SemanticsMismatch(f"{where}, {told}")
+
+    def _is_new(self, visit: StatePair) -> bool:
+        """True for the first state with a view. Both sides have to tell the same states apart."""
+        encoding = tuple([visit.state[at] for at in self._visible])
+        view = self._view.key(visit.snapshot) if self._view else visit.snapshot
+        is_new = encoding not in self._view_of
+        if self._view_of.setdefault(encoding, view) != view:
+            raise SemanticsMismatch(f"{_place(visit)}, two states count as one only when compiled")
+        if self._encoding_of.setdefault(view, encoding) != encoding:
+            raise SemanticsMismatch(f"{_place(visit)}, a state counts twice when compiled")
+        return is_new
+
+    # Conditions
+
+    def _judge(self, visit: StatePair) -> bool:
+        """Compare all that is said about a state. True if it is inside the constraints."""
+        is_new = visit.state not in self._allowed
+        if is_new or self._machine.action_constraint is not None:
+            theirs = self._compiled.value("allowed", "", [visit.state])
+            own = partial(self._is_followed, visit)
+            self._allowed[visit.state] = self._agreed("the constraint", own, theirs, visit) is True
+        is_inside = self._allowed[visit.state]
+        for claim in self._claims if is_new else ():
+            if not claim.kind.of_steps and (is_inside or not claim.kind.of_runs):
+                self._compare_claim(claim, (visit,))
+        return is_inside
+
+    def _is_followed(self, visit: StatePair) -> bool:
+        machine = self._machine
+        if not machine.allowed(visit.snapshot):
+            return False
+        if visit.before is None:
+            return True
+        return machine.is_true(machine.action_constraint, (visit.before.snapshot, visit.snapshot))
+
+    def _compare_claim(self, claim: PropertyRule, at: Sequence[StatePair]) -> None:
+        parts: dict[str, Predicate | None] = {"holds": claim.function, "demands": claim.when}
+        snapshots = [visit.snapshot for visit in at]
+        states = [visit.state for visit in at]
+        for case, number in zip(claim.cases, self._numbers_of(claim.name), strict=False):
+            for method in filter(parts.get, parts):
+                own = partial(self._machine.is_true, parts[method], snapshots, case)
+                theirs = self._compiled.value(method, claim.name, states, number)
+                is_true = self._agreed(claim.name, own, theirs, at[-1])
+                self._failed |= is_true is False and not claim.kind.of_runs
+
+    def _numbers_of(self, name: str) -> list[tuple[int, ...]]:
+        """The arguments that stand for the cases of a claim or a fairness."""
+        ir = self._instance.ir
+        parameters = {claim.name: claim.parameters for claim in ir.properties}
+        parameters |= {own.name: own.step.parameters for own in ir.fairness if own.step}
+        if not parameters[name]:
+            return [()]
+        return [(n,) for n in values_of(parameters[name][0].type, self._instance.universe)]
+
+    def _compare_fairness(
+        self, name: str, formula: StepFormula, visit: StatePair, followed: Sequence[StatePair]
+    ) -> None:
+        try:
+            targets = self._evaluator.fair_targets(name, self._compiled.state(visit.state))
+        except Trapped:
+            self._has_gaps = True
+            return
+        is_true = self._machine.is_true
+        for case, number in zip(formula.cases, self._numbers_of(name), strict=False):
+            ends = set(map(self._compiled.numbered, targets.get(number, ())))
+            enabled = partial(is_true, formula.enabled, [visit.snapshot], case)
+            self._agreed(f"ENABLED {name}", enabled, bool(ends), visit)
+            for after in followed if ends else ():
+                taken = partial(is_true, formula.taken, [visit.snapshot, after.snapshot], case)
+                self._agreed(f"the step of {name}", taken, after.state in ends, after)
+
+    def _agreed(
+        self, name: str, own: Callable[[], bool], theirs: bool | Trap, visit: StatePair
+    ) -> bool | None:
+        """The machine's value, or None if both sides fail. Raises SemanticsMismatch."""
+        try:
+            ours = own()
+        except Trapped as trapped:
+            if isinstance(theirs, Trap):
+                self._failed = True
+                return None
+            left = f"fails ({trapped.trap.message})"
+        else:
+            self._has_gaps |= isinstance(theirs, Trap)
+            if isinstance(theirs, Trap) or ours == theirs:
+                return ours
+            left = f"is {ours}"
+        told = f"{name} {left} {self._side} and is {theirs} when compiled"
+        raise SemanticsMismatch(f"{_place(visit)}, {told}")
+
+
+def _place(visit: StatePair) -> str:
+    return f"after {step_text(visit.label)}" if visit.label else "at the start"

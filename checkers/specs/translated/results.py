@@ -1,0 +1,152 @@
+"""Turns the result on a translation into one on the spec, as the plain engine would give it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+
+from ....language.base.kinds import ASSERTIONS
+from ....language.instance import Instance
+from ....language.machine import Machine, MachineState
+from ....language.translated import TranslatedInstance
+from ....support.omissions import OmissionKind
+from ...errors import InternalDisagreement
+from ...result import CheckResult, PropertyVerdict, Verdict, Violation, conclusion, remark_lines
+from ..confirmation import TraceConfirmer
+from ..cpython.search import CPythonStateSearch, PythonSearchLimits
+from ..second_opinion.plain_search import search_under_cpython
+from ..unchecked import with_unchecked
+
+_DEADLOCK = "deadlock"
+
+
+class _SearchAlong(CPythonStateSearch):
+    """A search that expands only the states of some runs."""
+
+    def __init__(
+        self,
+        machine: Machine,
+        names: Sequence[str],
+        states: Collection[MachineState],
+        *,
+        deadlock: bool,
+    ) -> None:
+        super().__init__(machine, names, PythonSearchLimits(), deadlock=deadlock)
+        self._along = states
+
+    def _expand(self, number: int) -> None:
+        if self.states[number] in self._along:
+            super()._expand(number)
+
+
+def failure_at_start(original: Instance, machine: Machine, names: Sequence[str]) -> bool:
+    """True if an initial state fails a claim about steps, which no translation looks at."""
+    names = [name for name in names if machine.rules.claims[name].initially is not None]
+    if not names:
+        return False
+    search = _SearchAlong(machine, names, (), deadlock=False)
+    return bool(search_under_cpython(original, properties=names, search=search).ended().violations)
+
+
+def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInstance) -> CheckResult:
+    """The result with the machine's own counterexamples. Raises InternalDisagreement."""
+    if not result.violations:
+        return result
+    if all(found.trace and found.trace.is_lasso for found in result.violations):
+        lassos = (_lasso(found, result.engine, original, compiled) for found in result.violations)
+        return replace(result, violations=tuple(lassos))
+    traces = [found.trace for found in result.violations if found.trace]
+    states = {compiled.decoded(state) for trace in traces for state in trace.states}
+    names = [claim.name for claim in compiled.ir.properties if not claim.kind.of_runs]
+    search = _SearchAlong(compiled.machine, names, states, deadlock=_DEADLOCK in result.properties)
+    own = search_under_cpython(original, properties=names, search=search).ended()
+    if not own.violations:
+        raise InternalDisagreement(f"only compiled code finds this: {result.violations[0].message}")
+    verdicts = dict.fromkeys(result.properties, PropertyVerdict.INCONCLUSIVE)
+    return replace(
+        result,
+        verdict=own.verdict,
+        reason=own.reason,
+        properties=verdicts | dict(own.properties),
+        violations=tuple(_found_by(found, result.engine) for found in own.violations),
+    )
+
+
+def _found_by(violation: Violation, engine: str) -> Violation:
+    trace = violation.trace
+    if trace is None:
+        return violation
+    return replace(violation, trace=replace(trace, meta=replace(trace.meta, engine=engine)))
+
+
+def _lasso(
+    violation: Violation, engine: str, original: Instance, compiled: TranslatedInstance
+) -> Violation:
+    trace = violation.trace
+    assert trace is not None
+    assert trace.loop is not None
+    (claim,) = (own for own in original.ir.properties if own.name == violation.property)
+    confirmer = TraceConfirmer(original, engine, (claim,))
+    states = [compiled.machine.shown(compiled.decoded(state)) for state in trace.states]
+    return confirmer.lasso(confirmer.run(states), trace.loop, claim)
+
+
+def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[str]) -> CheckResult:
+    """The figures of a search with symmetry, and the verdicts on progress from one without."""
+    if progress.stopped_by and not progress.interrupted:
+        why = f"it needs a search without symmetry, and {progress.stopped_by}"
+        return left_open(safety, names, why)
+    return replace(
+        safety.omitting(*(o for o in progress.omissions if o.kind is OmissionKind.EMPTY_CLAIM)),
+        verdict=progress.verdict,
+        reason=progress.reason,
+        stopped_by=progress.stopped_by,
+        seconds=safety.seconds + progress.seconds,
+        peak_memory_bytes=progress.peak_memory_bytes,
+        properties={**safety.properties, **progress.properties},
+        violations=progress.violations,
+        assumptions=progress.assumptions,
+        remarks=progress.remarks,
+        open_for=progress.open_for,
+        fair_runs=progress.fair_runs,
+    )
+
+
+def left_open(result: CheckResult, names: Sequence[str], why: str) -> CheckResult:
+    """The result with further claims, which were not judged."""
+    undecided = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
+    result = replace(result, properties={**result.properties, **undecided})
+    if not names or result.verdict is not Verdict.HOLDS:
+        return result
+    verdict, reason = conclusion((), *remark_lines((name, why) for name in names))
+    return replace(result, verdict=verdict, reason=reason, open_for=tuple(names))
+
+
+def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None) -> CheckResult:
+    """The result with all that the machine knows and the translation does not."""
+    claims = machine.rules.claims
+    verdicts = dict(result.properties)
+    if machine.has_assertions():
+        traces = [found.trace for found in result.violations]
+        is_complete = not result.stopped_by and all(trace and trace.is_lasso for trace in traces)
+        usual = PropertyVerdict.HOLDS if is_complete else PropertyVerdict.INCONCLUSIVE
+        verdicts.setdefault(ASSERTIONS, usual)
+    outdated = [OmissionKind.UNASKED_PROPERTY]
+    if any(claim.kind.of_runs and name in verdicts for name, claim in claims.items()):
+        outdated.append(OmissionKind.LIVENESS)
+    every = dict.fromkeys([*claims, *(claim.name for claim in machine.unchecked)])
+    unasked = [name for name in every if asked is not None and name not in asked]
+    coverage = result.coverage and {n: result.coverage.get(n, 0) for n in machine.rules.actions}
+    result = replace(
+        result,
+        properties={n: verdicts[n] for n in (*claims, ASSERTIONS, _DEADLOCK) if n in verdicts},
+        coverage=coverage,
+        switched_off=tuple(n for n in coverage if not coverage[n] and machine.is_switched_off(n)),
+        omissions=(
+            *OmissionKind.UNASKED_PROPERTY.each(unasked),
+            *(omission for omission in result.omissions if omission.kind not in outdated),
+            *machine.omissions(),
+        ),
+        shortest_runs=(),
+    )
+    return with_unchecked(result, machine.unchecked, asked)

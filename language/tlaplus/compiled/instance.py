@@ -1,0 +1,172 @@
+"""The translation of a module as an instance that can grow."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from itertools import islice
+
+from ...base.diagnostics import Code, Diagnostic, SpecErrors
+from ...base.kinds import SourceSpan
+from ...evaluation.evaluator import IREvaluator
+from ...instance import Instance
+from ...ir.capacity import Key, OutOfCapacity
+from ...translated import TranslatedInstance, Unforeseen
+from ...values.labels import Trap
+from ..core.specification import Specification
+from ..core.values import State
+from ..semantics import ModuleSemantics
+from ..translation.hints import Hints
+from ..translation.translating import Translation, translate
+from .samples import ExtremeStates, RandomRuns, parsed_state, state_text
+
+MOST_TRANSLATIONS = 16
+"""Translations for one search, after which the evaluator takes over."""
+MOST_SLACK = 4
+MOST_DEPTH = 64
+RUN_SECONDS = 0.3
+"""Processor time for the random runs before each translation."""
+
+_DEPTH = "depth"
+_SLACK = "slack"
+
+
+@dataclass(frozen=True)
+class TranslationInputs:
+    """All that the translations for one search share. `keep` takes one, with its hints as data."""
+
+    original: Instance
+    semantics: ModuleSemantics
+    specification: Specification
+    keep: Callable[[CompiledModule, bytes | None], None]
+
+    @cached_property
+    def runs(self) -> RandomRuns:
+        """The source of further states."""
+        return RandomRuns(self.specification, self.semantics.evaluator)
+
+    def first_instance(self, states: Collection[State], earlier: bytes | None) -> CompiledModule:
+        """The translation for a pilot's states, and the hints from before an edit."""
+        extremes = ExtremeStates(states)
+        self.runs.walk(extremes.states or self.runs.starts(), extremes, RUN_SECONDS)
+        if earlier is not None:
+            with suppress(SpecErrors):  # They may be of no use any more.
+                hints = hints_of(json.loads(earlier))
+                return self.translated(_with_states(hints, extremes.states))
+        return self.translated(_with_states(Hints(), extremes.states))
+
+    def translated(self, hints: Hints) -> CompiledModule:
+        """The instance for some hints. Raises SpecErrors."""
+        evaluator = self.semantics.evaluator
+        translation = translate(self.specification, evaluator, hints)
+        return replace(self.instance_of(translation, hints), translations=1)
+
+    def instance_of(self, translation: Translation, hints: Hints) -> CompiledModule:
+        """The instance of a translation."""
+        return CompiledModule(
+            spec=None,
+            name=self.original.name,
+            parameters=self.original.parameters,
+            flaws=(),
+            ir=translation.ir,
+            universe=translation.universe,
+            machine=self.semantics.machine,
+            translation=translation,
+            hints=hints,
+            inputs=self,
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class CompiledModule(TranslatedInstance):
+    """See `TranslatedInstance`. `translations` counts those that this command has made."""
+
+    translation: Translation = field(compare=False, repr=False)
+    hints: Hints = field(compare=False, repr=False)
+    inputs: TranslationInputs = field(compare=False, repr=False)
+    translations: int = 0
+
+    def decoded(self, state: State) -> State:
+        """See `TranslatedInstance`."""
+        return self.translation.decoded(state)
+
+    def remember(self, *, has_ended: bool) -> None:
+        """See `TranslatedInstance`."""
+        if self.translations:
+            self.inputs.keep(self, json.dumps(self.capacities).encode() if has_ended else None)
+
+    @property
+    def capacities(self) -> Mapping[Key, int]:
+        """The hints, in the form in which a checkpoint stores them."""
+        sizes: dict[Key, int] = dict.fromkeys(map(state_text, self.hints.states), 1)
+        return sizes | {_DEPTH: self.hints.depth, _SLACK: self.hints.slack}
+
+    def take_capacities(self, sizes: Mapping[Key, int]) -> None:
+        """See `Instance`."""
+        if sizes != self.capacities:
+            self._become(self.inputs.translated(hints_of(sizes)), 1)
+
+    def grow(self, short: OutOfCapacity) -> None:
+        """Translate until the IR's evaluator gets past the trap. Raises SpecErrors."""
+        assert isinstance(short, Unforeseen)
+        runs = self.inputs.runs
+        extremes = ExtremeStates()
+        runs.walk(short.states or runs.starts(None), extremes, RUN_SECONDS)
+        candidates = _ever_wider(_with_states(self.hints, extremes.states))
+        untried = (hints for hints in candidates if hints != self.hints)
+        for count, hints in enumerate(islice(untried, MOST_TRANSLATIONS - self.translations), 1):
+            grown = self.inputs.translated(hints)
+            if grown._gets_past(short):
+                self._become(grown, count)
+                return
+        message = "a value or a recursion here keeps outgrowing the inferred bounds"
+        place = short.trap.place
+        span = SourceSpan(place.file, place.line, 1, place.line, 1) if place else None
+        raise SpecErrors([Diagnostic(Code.SUBSET, message, span)])
+
+    def _gets_past(self, short: Unforeseen) -> bool:
+        if not all(map(self.translation.admits, short.states)):
+            return False
+        # No step reads the variables that the translation has added, so any values will do.
+        (filler,) = IREvaluator(replace(self.ir, start=()), self.universe).initial_states()
+        assert not isinstance(filler, Trap)
+        encoded = map(self.translation.encoded, short.states)
+        try:
+            short.repeat(self.evaluator(), *(state + filler[len(state) :] for state in encoded))
+        except Unforeseen:
+            return False
+        return True
+
+    def _become(self, other: CompiledModule, translations: int) -> None:
+        """Take over a translation. Records keep their classes, which stored states may have."""
+        universe = replace(
+            other.universe, records={**other.universe.records, **self.universe.records}
+        )
+        other = replace(other, universe=universe, translations=self.translations + translations)
+        vars(self).update(vars(other))
+
+
+def _with_states(hints: Hints, states: Iterable[State]) -> Hints:
+    """Hints for further states. They are sorted, so that stored ones give the same IR."""
+    extremes = ExtremeStates((*hints.states, *states))
+    return replace(hints, states=tuple(sorted(extremes.states, key=state_text)))
+
+
+def _ever_wider(hints: Hints) -> Iterator[Hints]:
+    """Some hints, and more generous ones. Depth comes first, since it costs no memory."""
+    yield hints
+    slack = hints.slack
+    depth = hints.depth
+    while depth < MOST_DEPTH:
+        depth = max(2, 2 * depth)
+        yield replace(hints, depth=depth, slack=slack)
+        slack = min(slack + 1, MOST_SLACK)
+
+
+def hints_of(sizes: Mapping[Key, int]) -> Hints:
+    """The hints that `CompiledModule.capacities` stand for."""
+    texts = sorted(map(str, sizes.keys() - {_DEPTH, _SLACK}))
+    return Hints(tuple(map(parsed_state, texts)), sizes.get(_DEPTH, 0), sizes.get(_SLACK, 0))

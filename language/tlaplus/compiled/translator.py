@@ -1,0 +1,130 @@
+"""The `Translator` of a module. A small model only asks it what compiling would cost."""
+
+from __future__ import annotations
+
+import pickle
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from ..core.specification import Specification
+from ..core.terms import Call, Definition, Term, subterms
+from ..core.values import State
+from ..semantics import ModuleSemantics
+
+if TYPE_CHECKING:
+    from ...instance import Instance
+    from ...ir.capacity import Key
+    from ...translated import TranslatedInstance, TranslationCache
+    from .instance import CompiledModule, TranslationInputs
+
+_FIXED_SECONDS = 1.2  # for imports, kernels and the second opinion
+_SECONDS_A_TERM = 0.0005
+_MOST_SECONDS = 20.0
+
+
+class ModuleTranslator:
+    """See `Translator`."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        semantics: ModuleSemantics,
+        specification: Specification,
+        cache: TranslationCache,
+    ) -> None:
+        self._instance = instance
+        self._semantics = semantics
+        self._cache = cache
+        self._specification = specification
+
+    def expected_seconds(self) -> float:
+        """See `Translator`."""
+        specification = self._specification
+        terms = [action.body for action in specification.actions]
+        terms += [claim.predicate for claim in specification.claims]
+        terms += [fairness.step for fairness in specification.fairness]
+        return min(_MOST_SECONDS, _FIXED_SECONDS + _SECONDS_A_TERM * _inlined_size(terms, {}))
+
+    def remembered(self) -> TranslatedInstance | None:
+        """See `Translator`."""
+        if self._hints is None:  # A model that was never compiled does not pay for the digest.
+            return None
+        kept = self._cache.read(self._exact_key)
+        return None if kept is None else self._inputs().instance_of(*pickle.loads(kept))
+
+    def translated(self, states: Collection[State]) -> TranslatedInstance:
+        """See `Translator`."""
+        return self._inputs().first_instance(states, self._hints)
+
+    def restored(self, capacities: Mapping[Key, int]) -> TranslatedInstance:
+        """See `Translator`."""
+        from .instance import hints_of
+
+        return self._inputs().translated(hints_of(capacities))
+
+    def _inputs(self) -> TranslationInputs:
+        from .instance import TranslationInputs
+
+        return TranslationInputs(self._instance, self._semantics, self._specification, self._keep)
+
+    def _keep(self, compiled: CompiledModule, hints: bytes | None) -> None:
+        self._cache.write(self._exact_key, pickle.dumps((compiled.translation, compiled.hints)))
+        self._cache.write(self._key, hints or self._hints or b"{}")
+
+    @cached_property
+    def _hints(self) -> bytes | None:
+        return self._cache.read(self._key)
+
+    @cached_property
+    def _key(self) -> str:
+        """All that names the search, and that an edit of a formula leaves as it is."""
+        specification = self._specification
+        files = [str(file.resolve()) for file in specification.module.files]
+        variables = [variable.name for variable in specification.module.variables]
+        reductions = specification.view is not None, bool(specification.symmetry)
+        return repr((files, variables, self._instance.parameters, reductions))
+
+    @cached_property
+    def _exact_key(self) -> str:
+        from .digests import digest_of
+
+        return digest_of(self._specification)
+
+
+def restricted(
+    specification: Specification, names: Collection[str] | None, *, exhaustive: bool, symmetry: bool
+) -> Specification:
+    """The parts that a search needs. Others cannot keep the module from being compiled.
+
+    Progress is left out under a view, and where an engine would have to judge fairness by labels.
+    """
+    claims = [claim for claim in specification.claims if names is None or claim.name in names]
+    if specification.view if exhaustive else specification.fairness:
+        claims = [claim for claim in claims if not claim.kind.of_runs]
+    needs_fairness = any(claim.kind.of_runs for claim in claims)
+    return replace(
+        specification,
+        claims=tuple(claims),
+        fairness=specification.fairness if needs_fairness else (),
+        symmetry=specification.symmetry if exhaustive and symmetry else (),
+        view=specification.view if exhaustive else None,
+    )
+
+
+def _inlined_size(terms: Iterable[Term], sizes: dict[Definition, int]) -> int:
+    """The number of terms if each call were replaced by its definition."""
+    waiting = list(terms)
+    size = 0
+    while waiting:
+        term = waiting.pop()
+        waiting += subterms(term)
+        size += 1
+        if isinstance(term, Call):
+            definition = term.definition
+            if definition not in sizes:
+                sizes[definition] = 0  # for a recursive call
+                sizes[definition] = _inlined_size([definition.body], sizes)
+            size += sizes[definition]
+    return size

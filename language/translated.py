@@ -1,0 +1,193 @@
+"""Specs whose instances are outlines, and which are translated only for a search.
+
+The types of such a translation are guesses. A trap that the spec's `Machine` does not have is
+therefore a lack of capacity, after which engines let the instance grow (`retries.py`).
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, Protocol, TypeVar
+
+from .evaluation.evaluator import IREvaluator
+from .instance import Instance
+from .ir.capacity import Capacity, Key, OutOfCapacity
+from .machine import Machine, MachineState, Predicate
+from .values.core import State, Value
+from .values.labels import Transition, Trap, Trapped
+
+R = TypeVar("R")
+
+
+class TranslationCache(Protocol):
+    """Keeps data from one command to the next, or loses it."""
+
+    def read(self, key: str) -> bytes | None:
+        """The data of a key."""
+
+    def write(self, key: str, data: bytes) -> None:
+        """Keep some data."""
+
+
+class Translator(Protocol):
+    """Translates one instance for one search."""
+
+    def expected_seconds(self) -> float:
+        """The processor time that it will take until compiled code runs."""
+
+    def remembered(self) -> TranslatedInstance | None:
+        """The translation with which the same search has ended before."""
+
+    def translated(self, states: Collection[MachineState]) -> TranslatedInstance:
+        """A translation for these states and those that seem to follow. Raises SpecErrors."""
+
+    def restored(self, capacities: Mapping[Key, int]) -> TranslatedInstance:
+        """The translation that has these `capacities`."""
+
+
+class Unforeseen(OutOfCapacity):
+    """A trap that only the translation has. `repeat` meets it, given an evaluator and `states`."""
+
+    def __init__(
+        self, trap: Trap, states: Sequence[MachineState], repeat: Callable[..., object]
+    ) -> None:
+        super().__init__(Capacity(0, trap.subject), 1)
+        self.trap = trap
+        self.states = states
+        self.repeat = repeat
+
+    def __str__(self) -> str:
+        return "a value does not fit the inferred types"
+
+
+@dataclass(frozen=True, kw_only=True)
+class TranslatedInstance(Instance, ABC):
+    """The translation of the spec that `machine` runs.
+
+    Actions, claims and fairness keep their names. Cases are numbered, and steps have no arguments.
+    """
+
+    machine: Machine = field(compare=False, repr=False)
+
+    @abstractmethod
+    def decoded(self, state: State) -> MachineState:
+        """The machine's form of a state."""
+
+    @abstractmethod
+    def remember(self, *, has_ended: bool) -> None:
+        """Keep the translation and, if the search `has_ended`, its hints for an edited spec."""
+
+    @property
+    def provisional(self) -> bool:
+        """See `Instance`."""
+        return True
+
+    @property
+    def interpreter(self) -> str:
+        """See `Instance`."""
+        return self.machine.conventions.interpreter
+
+    def evaluator(self) -> IREvaluator:
+        """The semantics of the IR. It raises Unforeseen."""
+        return _ProvisionalEvaluator(self)
+
+
+def _first_trap(ends: Sequence[Any]) -> Trap | None:
+    return next((end for end in ends if isinstance(end, Trap)), None)
+
+
+class _ProvisionalEvaluator(IREvaluator):
+    """Asks the machine about each trap."""
+
+    def __init__(self, instance: TranslatedInstance) -> None:
+        super().__init__(instance.ir, instance.universe)
+        self._decoded = instance.decoded
+        self._machine = instance.machine
+
+    def initial_states(self) -> list[State | Trap]:
+        found = super().initial_states()
+        trap = _first_trap(found)
+        if trap and not _first_trap(list(self._machine.initial_states())):
+            raise Unforeseen(trap, (), _ProvisionalEvaluator.initial_states)
+        return found
+
+    def successors(self, state: State) -> list[Transition]:
+        found = super().successors(state)
+        trap = _first_trap([step.target for step in found])
+        if trap and not self._has_failing_step(self._decoded(state)):
+            raise Unforeseen(trap, [self._decoded(state)], _ProvisionalEvaluator.successors)
+        return found
+
+    def _has_failing_step(self, state: MachineState) -> bool:
+        machine = self._machine
+        reduction = machine.reduction(symmetry=False)
+        try:
+            for _, after in machine.steps(state):
+                if isinstance(after, Trap):
+                    return True
+                machine.is_true(machine.action_constraint, (state, after))
+                if reduction is not None:
+                    reduction.key(after)
+        except Trapped:
+            return True
+        return False
+
+    def holds(
+        self,
+        property_name: str,
+        state: State,
+        after: State | None = None,
+        *,
+        arguments: tuple[Value, ...] = (),
+    ) -> bool:
+        def ask(evaluator: IREvaluator, *states: State) -> bool:
+            return IREvaluator.holds(evaluator, property_name, *states, arguments=arguments)
+
+        claim = self._machine.rules.claims[property_name]
+        states = [state] if after is None else [state, after]
+        return self.answer(ask, partial(self._evaluate, claim.function, claim.cases), *states)
+
+    def demands(
+        self, property_name: str, state: State, *, arguments: tuple[Value, ...] = ()
+    ) -> bool:
+        def ask(evaluator: IREvaluator, state: State) -> bool:
+            return IREvaluator.demands(evaluator, property_name, state, arguments=arguments)
+
+        claim = self._machine.rules.claims[property_name]
+        return self.answer(ask, partial(self._evaluate, claim.when, claim.cases), state)
+
+    def allowed(self, state: State) -> bool:
+        return self.answer(IREvaluator.allowed, self._machine.allowed, state)
+
+    def fairness_enabled(self, fairness_name: str, state: State) -> list[tuple[Value, ...]]:
+        def ask(evaluator: IREvaluator, state: State) -> list[tuple[Value, ...]]:
+            return IREvaluator.fairness_enabled(evaluator, fairness_name, state)
+
+        formula = self._machine.rules.fairness[fairness_name].formula
+        assert formula is not None
+        return self.answer(ask, partial(self._evaluate, formula.enabled, formula.cases), state)
+
+    def _evaluate(
+        self, predicate: Predicate | None, cases: Sequence[Sequence[Any]], *states: MachineState
+    ) -> None:
+        for case in cases:
+            self._machine.is_true(predicate, states, case)
+
+    def answer(
+        self, ask: Callable[..., R], ask_machine: Callable[..., object], *states: State
+    ) -> R:
+        """The answer of the IR. Raises the machine's `Trapped`, or Unforeseen."""
+        try:
+            return ask(self, *states)
+        except Trapped as trapped:
+            trap = trapped.trap
+
+        def repeat(evaluator: _ProvisionalEvaluator, *states: State) -> R:
+            return evaluator.answer(ask, ask_machine, *states)
+
+        decoded = list(map(self._decoded, states))
+        ask_machine(*decoded)
+        raise Unforeseen(trap, decoded, repeat)
