@@ -1,0 +1,115 @@
+"""The questions about a spec's text that its own language answers, where there is no IR to ask."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from enum import Enum
+from typing import NamedTuple, Protocol, TypeVar
+
+from .base.kinds import SourceSpan
+from .values.core import State, Value
+
+_Instance = TypeVar("_Instance", covariant=True)
+
+
+class CoverPoint(Enum):
+    """Something that can happen at a place of an action."""
+
+    REFUSES = "is never false"
+    THEN = "is never true in a step"
+    ELSE = "is never false in a step"
+    LOOP = "is empty in every step"
+
+    @property
+    def mutation(self) -> str:
+        """The kind of mutant that changes nothing where the event never happens."""
+        return {
+            CoverPoint.REFUSES: "a guard is missing",
+            CoverPoint.THEN: "the condition is never taken for true",
+            CoverPoint.ELSE: "the condition is always taken for true",
+        }.get(self, "")
+
+
+Site = tuple[SourceSpan, CoverPoint]
+
+
+class MutantName(NamedTuple):
+    """The name of a mistake, which is the same in all instances."""
+
+    kind: str
+    span: SourceSpan
+
+
+class ReadValue(NamedTuple):
+    """A `field` of a variable, such as `log[r1]`. It `is_later` if it is read after a step."""
+
+    variable: str
+    field: str
+    value: Value
+    is_later: bool = False
+
+
+@dataclass(frozen=True)
+class FalseFormula:
+    """A part of a claim or an action that is false, with the values of its `bound` names.
+
+    Values are for display. Of a bound of the model, `beyond` says what it leaves out.
+    """
+
+    text: str
+    span: SourceSpan
+    bound: tuple[tuple[str, Value], ...]
+    reads: tuple[ReadValue, ...]
+    beyond: str = ""
+
+
+class SourceInspector(Protocol):
+    """Evaluates the parts of a spec's claims and actions."""
+
+    def false_part(self, claim: str, states: Sequence[State]) -> FalseFormula | None:
+        """The innermost part of a claim that a state or a step makes false, if there is one."""
+
+    def candidates(self, action: str, state: State) -> list[tuple[Value, ...]]:
+        """The arguments that an action is tried with in a state, enabled or not."""
+
+    def false_guards(
+        self, action: str, state: State, arguments: tuple[Value, ...] | None
+    ) -> list[FalseFormula]:
+        """The guards that stop a step; without arguments, those that leave the action none."""
+
+    def variables_read(self, claim: str) -> frozenset[str]:
+        """The variables that a claim reads; none if the spec has no such claim."""
+
+    def coverage(self, states: Iterable[State]) -> tuple[set[Site], set[Site]]:
+        """The sites that the steps from some states come to, and those whose event happens."""
+
+
+class SpecVariants(Protocol[_Instance]):
+    """Makes changed versions of an instance."""
+
+    def mistakes(self) -> Sequence[MutantName]:
+        """The mistakes that can be made in the actions, the most telling first."""
+
+    def mutant(self, mistake: MutantName) -> _Instance:
+        """The instance with a mistake. Its claims stay as they are."""
+
+    def with_premises(self, claims: Collection[str]) -> _Instance:
+        """The instance with a witness called `premise_name` for each claim that has a premise."""
+
+    def with_witness(self, name: str, condition: str) -> _Instance:
+        """The instance with a witness that is given as text. Raises UsageError."""
+
+    def fair_actions(self) -> frozenset[str]:
+        """The actions that some fairness is about."""
+
+    def without_fairness(self, names: Collection[str]) -> _Instance:
+        """The instance without some declarations of fairness."""
+
+    def with_unfair(self, actions: Collection[str]) -> _Instance:
+        """The instance in which no fairness is about some actions."""
+
+
+def premise_name(claim: str) -> str:
+    """The name of the witness that is reached if a claim ever demands anything."""
+    return f"the premise of {claim}"

@@ -1,0 +1,148 @@
+"""The `SourceInspector` of a module."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import lru_cache
+
+from ...inspection import FalseFormula, ReadValue, Site
+from ...values.tla import entries_of, entry_name, for_reading
+from ..core.specification import Specification
+from ..core.terms import Builtin, Term
+from ..core.values import State, Value
+from ..evaluation.errors import EvaluationError
+from ..evaluation.evaluator import Evaluator
+from ..public import PublicForm, exact_state, exact_value
+from .conjuncts import Descent
+from .guards import ActionWalk, Obstacle
+from .reads import places_read
+from .scopes import PartEvaluator, Scope
+from .texts import quoted
+
+_MOST_GUARDS = 8
+
+
+class ModuleInspector:
+    """See `SourceInspector`."""
+
+    def __init__(self, specification: Specification, evaluator: Evaluator, form: PublicForm) -> None:
+        self._specification = specification
+        self._evaluator = evaluator
+        self._form = form
+        self._variables = [variable.name for variable in specification.module.variables]
+        self._actions = {action.name: action for action in specification.actions}
+        self._claims = {claim.name: claim for claim in specification.claims}
+        self._parts = PartEvaluator(evaluator, specification.module.order)
+        self._walk = lru_cache(maxsize=1)(self._walked)
+
+    def false_part(self, claim: str, states: Sequence[State]) -> FalseFormula | None:
+        """See `SourceInspector`."""
+        own = self._claims[claim]
+        formula: Term | None = own.predicate
+        scope = Scope(exact_state(states[-1]))
+        if own.kind.of_steps and len(states) == 1:
+            formula = own.initially
+        elif own.kind.of_steps:
+            scope = Scope(exact_state(states[-2]), scope.state)
+        try:
+            if formula is None or self._parts.is_true(formula, scope):
+                return None
+        except EvaluationError:
+            return None
+        return self._explained(formula, scope)
+
+    def _explained(self, formula: Term, scope: Scope) -> FalseFormula:
+        descent = Descent(self._parts, formula, scope)
+        part = descent.part
+        text = quoted(part.span)
+        match part:
+            case Builtin("~", (inner,)) if inner.span == part.span:  # The author did not write it.
+                text = f"~({text})"
+        used = {name for term, _ in descent.reasons for name in self._parts.uses.of(term).names}
+        bound = tuple(
+            (name.text, self._shown(value))
+            for name, value in zip(descent.scope.names, descent.scope.values, strict=True)
+            if name in used
+        )
+        return FalseFormula(text, part.span, bound, tuple(self._reads(descent.reasons)))
+
+    def _shown(self, value: Value) -> Value:
+        return for_reading(self._form.value(value))
+
+    def _reads(self, formulas: Sequence[tuple[Term, Scope]]) -> Iterator[ReadValue]:
+        _, scope = formulas[0]
+        for place in places_read(formulas, self._parts):
+            state = scope.after if scope.after and place.is_later else scope.state
+            variable = field = self._variables[place.variable]
+            value = self._shown(state[place.variable])
+            for key in map(self._shown, place.keys):
+                field = entry_name(field, value, key)
+                value = entries_of(value)[key]
+            yield ReadValue(variable, field, value, place.is_later)
+
+    def _walked(self, action: str, state: State) -> ActionWalk:
+        return ActionWalk(self._parts, self._actions[action].body, Scope(state))
+
+    def candidates(self, action: str, state: State) -> list[tuple[Value, ...]]:
+        """See `SourceInspector`."""
+        return list(map(self._form.values, self._walk(action, exact_state(state)).candidates))
+
+    def false_guards(
+        self, action: str, state: State, arguments: tuple[Value, ...] | None
+    ) -> list[FalseFormula]:
+        """See `SourceInspector`."""
+        exact = exact_state(state)
+        wanted = None if arguments is None else tuple(map(exact_value, arguments))
+        if bound := self._false_constraint(action, exact, wanted):
+            return [bound]
+        obstacles = self._walk(action, exact).obstacles
+        own = [obstacle for obstacle in obstacles if obstacle.arguments == wanted]
+        if not own:
+            own = [obstacle for obstacle in obstacles if _may_stop(obstacle, wanted or ())]
+        return list(dict.fromkeys(map(self._of_obstacle, own[:_MOST_GUARDS])))
+
+    def _of_obstacle(self, obstacle: Obstacle) -> FalseFormula:
+        term, scope, _, is_empty = obstacle
+        if not is_empty:
+            return self._explained(term, scope)
+        reads = tuple(self._reads([(term, scope)]))
+        return FalseFormula(f"{quoted(term.span)} # {{}}", term.span, (), reads)
+
+    def _false_constraint(
+        self, action: str, state: State, wanted: tuple[Value, ...] | None
+    ) -> FalseFormula | None:
+        constraint = self._specification.action_constraint
+        if constraint is None:
+            return None
+        try:
+            for arguments, after in self._evaluator.steps(self._actions[action].body)(state):
+                scope = Scope(state, after)
+                if arguments == wanted and not self._parts.is_true(constraint, scope):
+                    return replace(self._explained(constraint, scope), beyond="ACTION_CONSTRAINT")
+        except EvaluationError:
+            pass
+        return None
+
+    def variables_read(self, claim: str) -> frozenset[str]:
+        """See `SourceInspector`."""
+        if claim not in self._claims:
+            return frozenset()
+        uses = self._parts.uses.of(self._claims[claim].predicate)
+        return frozenset(self._variables[index] for index in uses.variables)
+
+    def coverage(self, states: Iterable[State]) -> tuple[set[Site], set[Site]]:
+        """See `SourceInspector`."""
+        sites: set[Site] = set()
+        seen: set[Site] = set()
+        for state in map(exact_state, states):
+            for action in self._actions:
+                walk = self._walked(action, state)
+                sites |= walk.sites
+                seen |= walk.seen
+        return sites, seen
+
+
+def _may_stop(obstacle: Obstacle, arguments: tuple[Value, ...]) -> bool:
+    """True for an obstacle outside the label that is not about the arguments of other steps."""
+    return obstacle.arguments is None and set(obstacle.scope.values) <= set(arguments)

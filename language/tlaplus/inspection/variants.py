@@ -1,0 +1,102 @@
+"""The `SpecVariants` of a module."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
+from typing import Generic, TypeVar
+
+from ....support.errors import UsageError
+from ...base.diagnostics import DiagnosticSink, SpecErrors
+from ...base.kinds import PropertyKind
+from ...inspection import MutantName, premise_name
+from ..core.specification import Claim, Fairness, Specification
+from ..core.terms import Call, Literal, Term
+from ..core.uses import Level, UseTable
+from ..core.values import FALSE
+from ..formulas.refusals import refuse_effects
+from ..formulas.rewriting import copied
+from ..modules.reading import read_expression
+from .mistakes import Rewriter, mistakes_at, mistakes_in, written_terms
+from .premises import premise_of
+
+_Instance = TypeVar("_Instance")
+
+
+class ModuleVariants(Generic[_Instance]):
+    """See `SpecVariants`. `build` makes the instance of a changed specification."""
+
+    def __init__(
+        self, specification: Specification, build: Callable[[Specification], _Instance]
+    ) -> None:
+        self._own = specification
+        self._build = build
+        self._uses = UseTable()
+
+    def mistakes(self) -> list[MutantName]:
+        """See `SpecVariants`."""
+        return mistakes_in((action.body for action in self._own.actions), self._uses)
+
+    def mutant(self, mistake: MutantName) -> _Instance:
+        """See `SpecVariants`. Fairness is about the changed actions."""
+
+        def mistaken(term: Term) -> Term:
+            return dict(mistakes_at(term, self._uses)).get(mistake, term)
+
+        rewriter = Rewriter(mistaken, self._uses)
+        actions = tuple(replace(action, body=rewriter.term(action.body)) for action in self._own.actions)
+        return self._build(replace(self._own, actions=actions, fairness=self._fairness(rewriter)))
+
+    def _fairness(self, rewriter: Rewriter) -> tuple[Fairness, ...]:
+        return tuple(replace(formula, step=rewriter.term(formula.step)) for formula in self._own.fairness)
+
+    def with_premises(self, claims: Collection[str]) -> _Instance:
+        """See `SpecVariants`. A search itself says if a claim of progress is never awaited."""
+        witnesses = []
+        for claim in self._own.claims:
+            is_asked = claim.name in claims and not (claim.kind.of_runs or claim.initially)
+            if is_asked and (premise := premise_of(claim.predicate)):
+                witnesses.append(self._witness(premise_name(claim.name), copied(premise)))
+        return self._with_claims(witnesses)
+
+    def with_witness(self, name: str, condition: str) -> _Instance:
+        """See `SpecVariants`. A condition with primes is about a step."""
+        try:
+            formula = read_expression(self._own.module, condition)
+            sink = DiagnosticSink()
+            refuse_effects([formula], sink)
+            sink.raise_if_any()
+        except SpecErrors as errors:
+            raise UsageError(f"in the condition: {errors.diagnostics[0].message}") from None
+        if self._uses.of(formula).level is Level.TEMPORAL:
+            raise UsageError("the condition is a temporal formula: describe a state or a step")
+        return self._with_claims([self._witness(name, formula)])
+
+    def _witness(self, name: str, formula: Term) -> Claim:
+        is_action = self._uses.of(formula).level is Level.ACTION
+        kind = PropertyKind.SOMETIMES_STEP if is_action else PropertyKind.SOMETIMES
+        return Claim(name, name, kind, formula, formula.span)
+
+    def _with_claims(self, claims: Iterable[Claim]) -> _Instance:
+        return self._build(replace(self._own, claims=(*self._own.claims, *claims)))
+
+    def fair_actions(self) -> frozenset[str]:
+        """See `SpecVariants`."""
+        terms = written_terms((formula.step for formula in self._own.fairness), self._uses)
+        called = {term.definition.span for term in terms if isinstance(term, Call)}
+        return frozenset(action.name for action in self._own.actions if action.span in called)
+
+    def without_fairness(self, names: Collection[str]) -> _Instance:
+        """See `SpecVariants`."""
+        kept = tuple(formula for formula in self._own.fairness if formula.name not in names)
+        return self._build(replace(self._own, fairness=kept))
+
+    def with_unfair(self, actions: Collection[str]) -> _Instance:
+        """See `SpecVariants`."""
+        spans = {action.span for action in self._own.actions if action.name in actions}
+
+        def unfair(term: Term) -> Term:
+            is_named = isinstance(term, Call) and term.definition.span in spans
+            return Literal(FALSE, term.span) if is_named else term
+
+        return self._build(replace(self._own, fairness=self._fairness(Rewriter(unfair, self._uses))))
