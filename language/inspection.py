@@ -9,6 +9,7 @@ from typing import NamedTuple, Protocol, TypeVar
 
 from .base.kinds import SourceSpan
 from .values.core import State, Value
+from .values.labels import Label
 
 _Instance = TypeVar("_Instance", covariant=True)
 
@@ -70,8 +71,8 @@ class SourceInspector(Protocol):
     def false_part(self, claim: str, states: Sequence[State]) -> FalseFormula | None:
         """The innermost part of a claim that a state or a step makes false, if there is one."""
 
-    def candidates(self, action: str, state: State) -> list[tuple[Value, ...]]:
-        """The arguments that an action is tried with in a state, enabled or not."""
+    def candidates(self, action: str, state: State) -> list[Label]:
+        """The steps of an action that are tried in a state, enabled or not."""
 
     def false_guards(
         self, action: str, state: State, arguments: tuple[Value, ...] | None

@@ -22,6 +22,7 @@ from .declare.temporal import refined_claims
 from .evaluation.evaluator import IREvaluator
 from .implicit_parameters import with_parameters
 from .inference.variables import shared_locals
+from .inspection import SpecVariants
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
@@ -261,6 +262,10 @@ class Instance:
             again = self._origin.again
             origin = replace(self._origin, ir=ir, again=lambda table: again(table).edited(edit))
         return replace(self, ir=ir, _reference=None, _origin=origin)
+
+    def variants(self) -> SpecVariants[Instance] | None:
+        """The means to change a spec in its own language; None where that is done on the IR."""
+        return None
 
     def watched(self, kind: TrapKind | None = TrapKind.LIMIT) -> Instance:
         """The instance in which a step ends in this trap if it has run one of `shape.unsafe`."""

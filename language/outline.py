@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from .base.diagnostics import Diagnostic
 from .evaluation.evaluator import IREvaluator
+from .inspection import SourceInspector
 from .ir.bounds import without_bounds
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
@@ -47,6 +48,11 @@ class UncompiledProperty(Property):
 
     cases: tuple[tuple[Value, ...], ...] = ()
     initially: bool = False
+
+
+def inspector_of(spec: SpecIR) -> SourceInspector | None:
+    """The inspector of a spec whose language has one."""
+    return spec.semantics.inspector if isinstance(spec, SpecOutline) else None
 
 
 def judges_start(claim: Property) -> bool:

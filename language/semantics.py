@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from .base.kinds import Kind, PropertyKind
+from .inspection import SourceInspector
 from .machine import Machine
 from .values.core import Node, State, Value
 from .values.labels import Label, Transition, Trap
@@ -74,6 +75,10 @@ class OutlineSemantics(Semantics, Protocol):
     @property
     def machine(self) -> Machine:
         """The spec as the plain engine searches it."""
+
+    @property
+    def inspector(self) -> SourceInspector | None:
+        """The means to look into claims and actions, unless they are Python's functions."""
 
     def unbounded(self) -> OutlineSemantics:
         """The semantics in which no step is cut."""

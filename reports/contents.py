@@ -168,6 +168,8 @@ class ProtocolReport:
     review: ReviewResult | None = None
     untested: tuple[JobResult, ...] = ()
     """The code that has a doubt in place of a verdict."""
+    files: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The lines of each source file, for a spec that has no `listing`."""
 
     @property
     def found(self) -> tuple[ReportedInstance, ...]:

@@ -13,6 +13,7 @@ from typing import Any
 from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...support.errors import UsageError
+from ...support.omissions import Omission
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces import itf
@@ -29,7 +30,7 @@ from ..folders import DEFAULT_TRACE_DIR, require_writable
 from ..observer import doing
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running.instances import build
+from ..running.instances import build, runnable
 from ..running.results import sign
 from ..running.saving import SUFFIX
 from ..running.second_opinion import doubts_along, require_same
@@ -67,6 +68,7 @@ def import_trace(
     instance: str | None = None,
     flaws: Iterable[str] | None = None,
     out: PathLike | None = None,
+    cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ImportReport]:
     """Convert a trace from Apalache, Quint or TLC, as `quorate import` does.
@@ -77,7 +79,7 @@ def import_trace(
     path = arguments.path_of("trace", trace)
     target = arguments.optional_path("out", out)
     layer, settings = select_layer(
-        arguments.class_model_of(model, "import"),
+        arguments.model_of(model, cfg),
         instance,
         arguments.assignments_of(parameters),
         arguments.names_of("flaws", flaws),
@@ -94,14 +96,17 @@ def convert(
     if target.exists() and path.exists() and target.samefile(path):
         raise UsageError(f"{path} would be overwritten: name another file with --out")
     foreign = read_foreign(path)
-    instance = build(model, settings.parameters, settings.flaws)
+    make = build if model.classes else runnable
+    instance = make(model, settings.parameters, settings.flaws)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
 
     @cache
     def matched() -> Trace:
         return with_capacity(instance, lambda: match_trace(foreign, instance, meta))
 
-    doubts = require_same(model, instance, lambda: not doubts_along(model, instance, matched()))
+    doubts: tuple[Omission, ...] = ()
+    if instance.compiled:
+        doubts = require_same(model, instance, lambda: not doubts_along(model, instance, matched()))
     parameters = stored(instance.parameters)
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])

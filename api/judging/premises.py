@@ -12,6 +12,8 @@ from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...checkers.result import CheckResult, PropertyVerdict, Verdict
+from ...checkers.specs.cpython.search import PythonSearchLimits
+from ...checkers.specs.second_opinion.plain_search import search_under_cpython
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.assumptions import Assumption
 from ...language.declare.declarations import assume
@@ -168,7 +170,7 @@ def _of_progress(
             if not names:
                 told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
                 continue
-            search = partial(_without, trials.model, case.judged.instance, str(own), names)
+            search = partial(_without, trials.model, case.judged.instance, own, names)
             answer = trials.tried(found, case, search)
             if answer.breaks:
                 yield answer
@@ -178,14 +180,21 @@ def _of_progress(
             yield replace(found, told=" ".join(filter(None, told)))
 
 
-def _without(model: Model, entry: str, text: str, claims: list[str], limits: CheckLimits) -> _Found:
+def _without(
+    model: Model, entry: str, assumption: ProgressAssumption, claims: list[str], limits: CheckLimits
+) -> _Found:
     from ...checkers.specs.explorer import explore_compiled
 
+    model = model.for_instance(entry)
     settings = resolve_settings(model, instance=entry)
     instance = runnable(model, settings.parameters, ())
+    if variants := instance.variants():
+        instance = variants.without_fairness([assumption.title])
+        budget = PythonSearchLimits(limits.max_states, seconds=limits.time_limit)
+        return instance, search_under_cpython(instance, properties=claims, limits=budget)
     if not instance.compiled:
         raise UsageError("the spec is not compiled")
-    instance = instance.edited(partial(without_assumption, assumption=text))
+    instance = instance.edited(partial(without_assumption, assumption=str(assumption)))
     result = explore_compiled(
         instance,
         properties=claims,
@@ -262,6 +271,7 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
 
 
 def _changed(model: Model, entry: str, limits: CheckLimits, **changes: Any) -> _Found:
+    model = model.for_instance(entry, changes.get("set_", ()))
     settings = resolve_settings(model, instance=entry, **changes)
     with tempfile.TemporaryDirectory() as folder:
         report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)

@@ -99,13 +99,14 @@ def protocol_of(
     cases = tuple(
         _case(model, job, flaws, _code_of(model, job.instance, judged)) for job in instances(judged)
     )
-    return ProtocolReport(
+    meanings = attribute_meanings(model.spec) if model.classes else {}
+    report = ProtocolReport(
         name=manifest.name,
         title=manifest.title,
         source=manifest.source,
-        about=_about(model.spec),
+        about=(),
         cases=cases,
-        faults=tuple(_faults(model, cases)),
+        faults=tuple(_faults(model, instance, cases)),
         assumptions=tuple(condition.text for condition in instance.assumptions),
         conformed=tuple(_conformed(job) for job in judged if _has_row(job)),
         code=tuple(implementations(judged)),
@@ -116,10 +117,7 @@ def protocol_of(
         ),
         listing=None if manifest.extends else _listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
-        definitions={name: _source(model.definition(name)) for name in model.properties},
-        premises=premises(
-            model, cases, attribute_meanings(model.spec), effort.trials, instance.assumptions
-        ),
+        premises=premises(model, cases, meanings, effort.trials, instance.assumptions),
         glossary=glossary_of(model, instance),
         measurements=tuple(
             for_report(model, entry)
@@ -128,12 +126,22 @@ def protocol_of(
         ),
         review=_review(model, cases, effort.trials),
     )
+    if not model.classes:
+        from .module_texts import with_module_text
+
+        return with_module_text(report, model, instance)
+    definitions = {name: _source(model.definition(name)) for name in model.properties}
+    return replace(report, about=_about(model.spec), definitions=definitions)
 
 
 def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> ReviewResult | None:
     """Review the instances that hold as they should, unless only CPython may run them."""
     held = (case for case in cases if case.holds and not case.flaws and not case.is_proof)
-    names = [case.judged.instance for case in held if case.judged.result.engine != PYTHON]
+    names = [
+        case.judged.instance
+        for case in held
+        if case.judged.result.engine != PYTHON or not model.classes
+    ]
     names = [entry.name for entry in model.instances if entry.name in names and not entry.violates]
     if not (names and seconds):
         return None
@@ -144,6 +152,10 @@ def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> 
 
 def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
     """The author's words on a model. An action that a flaw overrides keeps its own."""
+    if not model.classes:
+        from .module_texts import module_glossary
+
+        return module_glossary(instance)
     meanings = attribute_meanings(model.flawed)
     steps = step_meanings(model.flawed) | step_meanings(model.spec)
     for process in instance.processes:
@@ -208,7 +220,7 @@ def _flaws(model: Model) -> dict[str, FlawDescription]:
 def _case(
     model: Model, judged: JobResult, flaws: dict[str, FlawDescription], code: str | None
 ) -> ReportedInstance:
-    entry = model.instance(judged.instance)
+    entry = model.for_instance(judged.instance).instance(judged.instance)
     found = judged.counterexamples
     unexpected = (trace for name, trace in found.items() if name != judged.violates)
     trace = next(unexpected, None) if judged.surprises else None
@@ -226,7 +238,8 @@ def _code_of(model: Model, instance: str, judged: Iterable[JobResult]) -> str | 
     known = model.manifest.implementations if model.manifest else ()
     tried = [job for job in judged if job.engine == REPLAY and job.instance == instance]
     wrong = [job.implementation for job in tried if job.ci_verdict is CiVerdict.SURPRISING]
-    names = [*wrong, model.instance(instance).implementation, *(entry.name for entry in known)]
+    own = model.for_instance(instance).instance(instance)
+    names = [*wrong, own.implementation, *(entry.name for entry in known)]
     return next((name for name in names if name), None)
 
 
@@ -260,14 +273,18 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
     return replace(shown, implementation=implementation or "")
 
 
-def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDescription]:
+def _faults(
+    model: Model, instance: Instance, cases: Sequence[ReportedInstance]
+) -> Iterator[FaultDescription]:
     """The kinds of environment steps that were taken in instances without flaws."""
     correct = [case.judged for case in cases if not case.flaws]
     taken = {action for job in correct for action, times in job.result.coverage.items() if times}
     given = (job.check.inputs.parameters for job in correct)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
+    outlined = {action.name: action.kind for action in instance.ir.actions}
+    kinds = step_kinds(model.spec) if model.classes else outlined
     for kind in _FAULTS:
-        actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
+        actions = [name for name, own in kinds.items() if own is kind]
         switches = [f"{name}=true" for name in switched if FAULT_SWITCHES.get(name) is kind]
         if found := [name for name in actions if name in taken] or switches:
             yield FaultDescription(kind.value, tuple(found))

@@ -20,6 +20,7 @@ from ...checkers.specs.review.inputs import (
     ReviewedModel,
     ReviewedParameter,
 )
+from ...language.base.diagnostics import SpecErrors
 from ...language.bound_parameters import SizeAttributes, size_attributes
 from ...language.cpython.reachable_code import nested
 from ...language.declare.members import DeclarationError, DeclarationErrors
@@ -31,8 +32,7 @@ from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown
 from ...traces.display.glossary import step_kinds
-from ...traces.trace import Setting
-from ..catalog.locations import place_of
+from ...traces.trace import Setting, setting_text
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import (
@@ -57,14 +57,19 @@ def subject_of(
 
     Parameters in `set_` change the named instances, or else the first.
     """
-    clean = [entry for entry in model.instances if entry.expected == "holds" and not entry.flaws]
+    if not (instances or any(map(_is_clean, model.instances))):
+        model = next(
+            (model.for_instance(e.name) for e in model.all_instances if _is_clean(e)), model
+        )
+    clean = [entry for entry in model.instances if _is_clean(entry)]
     names: Sequence[str | None] = list(dict.fromkeys(instances))
     if not names and not set_:
         names = [entry.name for entry in clean if entry.fast or slow]
         if clean and not names:
             raise UsageError(f"{model.name} has only slow instances: add --slow")
+    model = model.for_instance(next(iter(names), None), set_)
     settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
-    sizes = size_attributes(model.spec)
+    sizes = size_attributes(model.spec) if model.classes else None
     cases = tuple(_case(model, chosen, sizes) for chosen in settled)
     unflawed = (
         resolve_settings(model, instance=entry.name) for entry in model.instances if not entry.flaws
@@ -89,19 +94,34 @@ def subject_of(
         known_violations=_known_violations(model, [*model.instances, *bases]),
         limits=_limits(model, sizes),
         under_python=partial(under_python, model),
-        fixed_bounds=sizes.names.fixed,
+        fixed_bounds=sizes.names.fixed if sizes else (),
         unwound=partial(unwound, model),
         random_steps=CampaignCounts.configured().review_steps,
+        left_out=() if instances or set_ else tuple(_of_other_configurations(model)),
     )
 
 
+def _is_clean(entry: InstanceEntry) -> bool:
+    return entry.expected == "holds" and not entry.flaws
+
+
+def _of_other_configurations(model: Model) -> Iterator[str]:
+    for entry in filter(_is_clean, model.all_instances):
+        if entry not in model.instances:
+            yield f"{entry.name}, which has another configuration: give --instance {entry.name}"
+
+
 def _place(model: Model, claim: str) -> tuple[str, int]:
-    place = place_of(model.definition(claim).__code__)
+    place = model.place_of(claim)
     return place.file, place.line
 
 
 def accepts(model: Model, parameters: Parameters) -> bool:
     """True if a model has an instance with these parameters."""
+    if not model.classes:
+        with suppress(UsageError, SpecErrors):
+            return runnable(model, parameters, ()) is not None
+        return False
     try:
         shape_of(with_parameters(model.spec, parameters), typed_parameters(model, parameters))
     except (UsageError, DeclarationError, DeclarationErrors):
@@ -109,7 +129,7 @@ def accepts(model: Model, parameters: Parameters) -> bool:
     return True
 
 
-def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> ReviewedInstance:
+def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes | None) -> ReviewedInstance:
     entry = settings.entry
     if entry is not None and entry.expected != "holds":
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
@@ -119,11 +139,15 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
     parameters = {name: value for name, value in given_or_usual.items() if value is not None}
     name = entry.name if entry else ""
     own = entry.parameters if entry else None
-    given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
+    given = " ".join(
+        f"{key}={setting_text(value)}" for key, value in settings.given.parameters.items()
+    )
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
     for key in accepted.keys() - {*claims, DEADLOCK}:
         raise unknown(f"claim of {name} in `empty`", key, claims)
     values = _sizes(model, parameters, sizes)
+    node_sets = sizes.node_sets if sizes else _parameters_of(model, "nodes")
+    numbers = () if sizes else _parameters_of(model, "nodes", "int")
     return ReviewedInstance(
         name=f"{name} {given}".strip() or "the defaults",
         parameters=parameters,
@@ -134,14 +158,23 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
         accepted={} if given else accepted,
         broken=_broken(model, (entry for entry in model.instances if entry.parameters == own)),
         sizes=values,
-        node_sets=tuple(name for name in sizes.node_sets if name in values),
+        node_sets=tuple(name for name in node_sets if name in values),
         command=partial(_command, model, settings),
         witnesses=tuple(filter(model.is_witness, listed)),
+        implicit=(DEADLOCK,) if model.checks_deadlock else (),
+        fixed_sizes=tuple(name for name in numbers if name not in values),
     )
 
 
-def _sizes(model: Model, parameters: Parameters, sizes: SizeAttributes) -> dict[str, int]:
+def _parameters_of(model: Model, *kinds: str) -> list[str]:
+    return [name for name, parameter in model.parameters.items() if parameter.kind in kinds]
+
+
+def _sizes(model: Model, parameters: Parameters, sizes: SizeAttributes | None) -> dict[str, int]:
     """The value of each bound and each node set that can be changed."""
+    if sizes is None:
+        growing = model.manifest.grow if model.manifest else ()
+        return {name: value for name in growing if type(value := parameters[name]) is int}
     plain = ((name, value) for name, value in sizes.plain.items() if name not in parameters)
     allowed = {name: value for name, value in plain if accepts(model, {**parameters, name: value})}
     values = allowed | dict(parameters)
@@ -169,9 +202,9 @@ def _known_violations(
     return found
 
 
-def _limits(model: Model, sizes: SizeAttributes) -> dict[tuple[str, str], str]:
+def _limits(model: Model, sizes: SizeAttributes | None) -> dict[tuple[str, str], str]:
     """The reason for each known limit, by parameter and claim. Raises UsageError."""
-    parameters = [*model.parameters, *sizes.plain]
+    parameters = [*model.parameters, *(sizes.plain if sizes else ())]
     claims = [*model.properties, DEADLOCK, ASSERTIONS]
     own = model.manifest.limits if model.manifest else ()
     for limit in own:
@@ -229,8 +262,10 @@ def _options(
             and any(name in annotations_of(owner) for owner in base.__mro__)
         )
 
-    faults = _fault_steps(model.spec)
+    faults = _fault_steps(model.spec) if model.classes else {}
     for name, parameter in model.parameters.items():
+        if parameter.kind == "value":  # It has no neighbours.
+            continue
         default = None if parameter.default is None else with_defaults(model, {})[name]
         choices: tuple[Setting, ...] = (False, True) if parameter.kind == "bool" else ()
         if isinstance(parameter.kind, tuple):

@@ -22,7 +22,7 @@ from ..terminal.status import guarded
 
 @guarded(doing="importing")
 def command(
-    trace: Annotated[Path, options.path_argument("FILE", "ITF, or TLC's -dumpTrace json.")],
+    trace: Annotated[Path, options.path_argument("FILE", "ITF, or TLC's output or JSON.")],
     model: options.ModelOption,
     instance: options.InstanceOption = None,
     set_: options.SetOption = None,
@@ -30,10 +30,11 @@ def command(
     out: Annotated[
         Path | None, options.path_option("FILE", "Default: a file in quorate-traces.")
     ] = None,
+    cfg: options.CfgOption = None,
 ) -> CommandResult[ImportReport]:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
     output = _output(out)
-    result = api.import_trace(trace, model, set_, instance=instance, flaws=flaw, out=out)
+    result = api.import_trace(trace, model, set_, instance=instance, flaws=flaw, out=out, cfg=cfg)
     _show(result, output)
     return result
 

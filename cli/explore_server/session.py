@@ -201,6 +201,11 @@ class _OpenedInstance:
 
     def with_condition(self, text: str) -> _OpenedInstance:
         """The same, with a typed condition among the properties."""
+        if variants := self.instance.variants():
+            conditions.require_short(text)
+            return _OpenedInstance(
+                self.model, variants.with_witness(conditions.NAME, text), self.recorded
+            )
         function = conditions.condition(text, self.instance, self.model.spec)
         model = replace(self.model, outside={**self.model.outside, conditions.NAME: function})
         make = runnable if self.instance.compiled else under_python

@@ -23,6 +23,8 @@ class CPythonSemantics:
     Each call runs inside `guard`. In the `lifted` actions, `within` does nothing.
     """
 
+    inspector = None
+
     def __init__(
         self,
         machine: SpecMachine,

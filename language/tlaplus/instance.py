@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...support.errors import UsageError
 from ..base.kinds import Kind
+from ..inspection import SpecVariants
 from ..instance import Instance
 from ..ir import nodes
 from ..outline import OBJECT, UNSEEN, SpecOutline, UncompiledProperty
@@ -197,6 +198,12 @@ class ModuleInstance(Instance):
         bounds = (x for x in numbers if x in constraining or x.lower().startswith("max"))
         names = BoundNames(in_guards=frozenset(bounds), in_sizes=frozenset(numbers))
         return SizeAttributes(node_sets, numbers, {}, names)
+
+    def variants(self) -> SpecVariants[Instance]:
+        """See `Instance`."""
+        from .inspection.variants import ModuleVariants
+
+        return ModuleVariants(self.specification, self.with_specification)
 
     def with_specification(self, specification: Specification) -> ModuleInstance:
         """The instance with other actions or claims over the same variables."""

@@ -9,6 +9,7 @@ from functools import cache, cached_property, lru_cache
 from typing import NamedTuple
 
 from ..base.kinds import Kind
+from ..inspection import SourceInspector
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
 from .core.specification import Action, Fairness, Specification
@@ -67,6 +68,13 @@ class ModuleSemantics:
     def machine(self) -> ModuleMachine:
         """See `OutlineSemantics`."""
         return ModuleMachine(self.specification, self.evaluator, self.form)
+
+    @cached_property
+    def inspector(self) -> SourceInspector:
+        """See `OutlineSemantics`."""
+        from .inspection.inspector import ModuleInspector  # A check that holds does not need it.
+
+        return ModuleInspector(self.specification, self.evaluator, self.form)
 
     def unbounded(self) -> ModuleSemantics:
         """See `OutlineSemantics`."""

@@ -10,6 +10,7 @@ from itertools import islice
 from ...language.base.diagnostics import read_source, syntax_tree
 from ...language.evaluation.evaluator import IREvaluator, _ChoiceBranch
 from ...language.evaluation.expressions import EvaluationFrame
+from ...language.inspection import FalseFormula
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -28,7 +29,7 @@ from ...language.ir.nodes import (
     Var,
 )
 from ...language.ir.walk import conjuncts, find
-from ...language.outline import SpecOutline
+from ...language.outline import SpecOutline, inspector_of
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trapped
@@ -126,10 +127,21 @@ def false_guards(
 
     `shown` gives the text of the values that they read.
     """
+    if inspector := inspector_of(ir):
+        arguments = tuple(value for _, value in label.parameters)
+        parts = inspector.false_guards(action.name, state, arguments)
+        return tuple(guard_of(part, shown) for part in parts)
     observer = _FalseGuardRecorder(ir, universe, shown)
     observer.observe(action, dict(label.parameters), state)
     made = label.choices
     return tuple(g for g in observer.found if g.choices[: len(made)] == made[: len(g.choices)])
+
+
+def guard_of(part: FalseFormula, shown: Callable[[Value], str] = show) -> FalseGuard:
+    """A guard that the spec's own language has found to be false."""
+    reads = ((f"{read.field}'" if read.is_later else read.field, read.value) for read in part.reads)
+    values = tuple((name, shown(value)) for name, value in (*part.bound, *reads))
+    return FalseGuard(part.text, part.span, values, beyond=part.beyond)
 
 
 def guards_of(action: Action) -> tuple[FalseGuard, ...]:

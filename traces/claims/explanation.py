@@ -7,10 +7,14 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TYPE_CHECKING
 
+from ...language.inspection import FalseFormula
 from ...language.instance import Instance
+from ...language.outline import inspector_of
 from ...language.reference import ReferenceSemantics
 from ...language.values.core import FrozenBag, Node, Value
 from ...language.values.tuples import is_row
+from ...support.files import from_here
+from ...support.omissions import SourceLine
 from ..formatting import record_fields, show, sorted_values
 from ..trace import Trace
 from .reasons import Access, BoundValue, Reasons, StatePart
@@ -41,17 +45,22 @@ class Explanation:
     """The reason that a claim is false: it is not true wherever the `parts` are as they are here.
 
     `values` are the same parts for people. `nodes` are those for which the claim is false; where it
-    ranges over no nodes, they are its other variables, as in `i = 2`.
+    ranges over no nodes, they are its other variables, as in `i = 2`. `formula` is the part
+    of the claim that is false, if that is known.
     """
 
     claim: str
     nodes: tuple[str, ...]
     values: tuple[MarkedValue, ...]
     parts: tuple[StatePart, ...]
+    formula: SourceLine | None = None
 
     @property
     def heading(self) -> str:
         """The words before the values."""
+        if formula := self.formula:
+            nodes = f" for {', '.join(self.nodes)}" if self.nodes else ""
+            return f"false at {formula.file}:{formula.line}{nodes}: {formula.text}"
         if not self.values:
             return "false whatever the state is"
         return f"false for {', '.join(self.nodes)} because" if self.nodes else "false because"
@@ -79,10 +88,13 @@ def explain_violation(trace: Trace, instance: Instance) -> Explanation | None:
 
 def explain(claim: str, trace: Trace, index: int, instance: Instance) -> Explanation | None:
     """Explain a claim in a state of a trace, or on the step to it; None if it is not false."""
-    from .interpreter import reasons_against
-
     if not any(one.name == claim and one.kind.value in EXPLAINED for one in instance.ir.properties):
         return None
+    if inspector := inspector_of(instance.ir):
+        part = inspector.false_part(claim, trace.states[max(index - 1, 0) : index + 1])
+        return None if part is None else _of_formula(claim, part)
+    from .interpreter import reasons_against
+
     machine, snapshots = _under_cpython(trace, index, instance)
     if machine is None or claim not in machine.rules.claims:
         return None
@@ -96,6 +108,23 @@ def explain(claim: str, trace: Trace, index: int, instance: Instance) -> Explana
     found = dict(_resolved(one, states[one.state][one.variable]) for one in dict.fromkeys(shown))
     parts = {one: value for one, value in found.items() if not _is_implied(one, found)}
     return Explanation(claim, _nodes(reasons), tuple(_values(parts, states)), tuple(parts))
+
+
+def _of_formula(claim: str, part: FalseFormula) -> Explanation:
+    fields: dict[str, dict[int, str]] = {}
+    for read in part.reads:
+        fields.setdefault(read.field, {})[int(read.is_later)] = show(read.value)
+    is_step = any(read.is_later for read in part.reads)
+    return Explanation(
+        claim=claim,
+        nodes=tuple(f"{name} = {show(value)}" for name, value in part.bound),
+        values=tuple(
+            MarkedValue(field, _of_step(texts) if is_step else texts[0])
+            for field, texts in fields.items()
+        ),
+        parts=tuple(StatePart(int(read.is_later), read.variable) for read in part.reads),
+        formula=SourceLine(from_here(part.span.file), part.span.line, part.text),
+    )
 
 
 def _under_cpython(

@@ -11,7 +11,7 @@ from ...language.evaluation.evaluator import IREvaluator
 from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.ir.walk import state_read
-from ...language.outline import judges_start, semantics_of
+from ...language.outline import inspector_of, judges_start, semantics_of
 from ...language.progress import cases
 from ...language.semantics import FairnessSemantics, Semantics
 from ...language.values.core import State
@@ -120,6 +120,8 @@ def _conditions(semantics: Semantics, item: Property, state: State, universe: Un
 
 def variables_read(name: str, ir: SpecIR) -> frozenset[str]:
     """The variables that a property reads; empty where the spec has no such property."""
+    if inspector := inspector_of(ir):
+        return inspector.variables_read(name)
     reads = (state_read(item.predicate) for item in ir.properties if item.name == name)
     return next(reads, frozenset())
 

@@ -1,7 +1,7 @@
 """Compares the JSON of another tool with the value of a module.
 
-TLC's JSON does not tell sets from sequences, nor model values from strings. So it cannot be decoded,
-but it can be recognised among the values that the module has.
+TLC's JSON does not tell sets from sequences, nor model values from strings. So it cannot be
+decoded, but it can be recognised among the values that the module has.
 """
 
 from __future__ import annotations
@@ -38,10 +38,14 @@ def stands_for(item: Json, value: Value) -> bool:
 def _is_entry(item: tuple[str, Json], entry: tuple[Value, Value]) -> bool:
     text, result = item
     key, value = entry
-    return stands_for(text if isinstance(key, str) else parsed(text), key) and stands_for(result, value)
+    return stands_for(text if isinstance(key, str) else parsed(text), key) and stands_for(
+        result, value
+    )
 
 
-def _pair_up(items: Collection[Json], values: Collection[Value], fits: Callable[[Any, Any], bool]) -> bool:
+def _pair_up(
+    items: Collection[Json], values: Collection[Value], fits: Callable[[Any, Any], bool]
+) -> bool:
     """True if each item fits a value of its own, and no value is left."""
     if len(items) != len(values):
         return False

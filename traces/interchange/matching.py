@@ -6,19 +6,26 @@ none matches, the error describes the nearest step and the difference.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from itertools import islice, pairwise
 
 from ...language.evaluation.evaluator import IREvaluator
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Property, PropertyKind
-from ...language.values.core import State
+from ...language.ir.types import Type
+from ...language.outline import inspector_of, judges_start, semantics_of
+from ...language.values.core import State, Value
 from ...language.values.labels import Label, Transition, Trap, Trapped
+from ...language.values.tla import TlaValues
 from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
-from ..formatting import show, step_text
+from ..formatting import readable, show, step_text
+from ..itf.values import Json
 from ..trace import Trace, TraceError, TraceMeta
+from .likeness import stands_for
 from .reading import ForeignTrace, ImportedStep
 from .values import ForeignValueReader, qualified
 
@@ -33,7 +40,8 @@ def match_trace(foreign: ForeignTrace, instance: Instance, meta: TraceMeta) -> T
     Stuttering, which TLA+ allows anywhere, is dropped unless the spec has such a step. Raises
     TraceError if a state or step does not belong to the spec.
     """
-    return _TraceMatcher(foreign, instance).trace(meta)
+    matcher = _UntypedMatcher if instance.universe.of_tla else _TraceMatcher
+    return matcher(foreign, instance).trace(meta)
 
 
 class _TraceMatcher:
@@ -41,13 +49,16 @@ class _TraceMatcher:
         self.foreign = foreign
         self.instance = instance
         self.names = tuple(variable.name for variable in instance.ir.variables)
-        self.reader = ForeignValueReader(instance.ir, instance.universe)
         self.semantics = instance.reference()
+
+    @cached_property
+    def reader(self) -> ForeignValueReader:
+        """The decoder of typed values."""
+        return ForeignValueReader(self.instance.ir, self.instance.universe)
 
     def trace(self, meta: TraceMeta) -> Trace:
         """The whole trace."""
-        self.reader.order_nodes(self.foreign.states)
-        found = [self._state(index) for index in range(len(self.foreign.states))]
+        found = self._states()
         self._require_initial(found[0])
         states, labels, places = [found[0]], [], [0]
         for index, (before, after) in enumerate(pairwise(found), start=1):
@@ -64,6 +75,13 @@ class _TraceMatcher:
             return replace(trace, loop=None)
         ir, universe = self.instance.ir, self.instance.universe
         return refuting(trace, self.semantics, ir, universe) or trace
+
+    def _states(self) -> list[State]:
+        self.reader.order_nodes(self.foreign.states)
+        return [self._state(index) for index in range(len(self.foreign.states))]
+
+    def _is_value(self, item: Json, kind: Type, value: Value) -> bool:
+        return bool(self.reader.value(item, kind, "") == value)
 
     def _state(self, index: int) -> State:
         where = f"{self.foreign.path}: state {index}"
@@ -105,7 +123,7 @@ class _TraceMatcher:
         for name, value in label.parameters:
             try:
                 item = arrival.given[qualified(name, arrival.given) or name]
-                count += self.reader.value(item, kinds[name], "") == value
+                count += self._is_value(item, kinds[name], value)
             except (KeyError, TraceError):
                 continue
         return count
@@ -131,7 +149,7 @@ class _TraceMatcher:
 
     def _differences(self, ours: State | Trap, theirs: State) -> list[str]:
         assert not isinstance(ours, Trap)
-        rows = zip(self.names, ours, theirs, strict=True)
+        rows = zip(self.names, readable(ours), readable(theirs), strict=True)
         return [f"{name} is {show(a)}, not {show(b)}" for name, a, b in rows if a != b]
 
     def _false_guards(self, state: State, arrival: ImportedStep) -> list[str]:
@@ -141,16 +159,22 @@ class _TraceMatcher:
         if action is None:
             return []
         found = []
-        bindings = IREvaluator(ir, universe).bindings(action.name, state)
-        for binding in islice(bindings, _MOST_BINDINGS):
-            names = (parameter.name for parameter in action.parameters)
-            label = Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))
+        for label in islice(self._candidates(action, state), _MOST_BINDINGS):
             guards = false_guards(action, label, state, ir, universe)
             found.append((-self._likeness(label, arrival), len(guards), label, guards))
         if not found:
             return [f"{action.name} has nothing to happen with"]
         *_, label, guards = min(found, key=lambda one: one[:2])
         return [f"{step_text(label)} is not enabled", *(f"  {guard}" for guard in guards)]
+
+    def _candidates(self, action: Action, state: State) -> Iterator[Label]:
+        ir = self.instance.ir
+        if inspector := inspector_of(ir):
+            yield from inspector.candidates(action.name, state)
+            return
+        names = [parameter.name for parameter in action.parameters]
+        for binding in IREvaluator(ir, self.instance.universe).bindings(action.name, state):
+            yield Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))
 
     # --- Ends ---
 
@@ -166,6 +190,52 @@ class _TraceMatcher:
                 f"{self.foreign.path}: its first state is not an initial state of "
                 f"{self.instance.name}, in which{lines}"
             )
+
+
+class _UntypedMatcher(_TraceMatcher):
+    """Recognises each state among those that the spec can be in by then."""
+
+    def __init__(self, foreign: ForeignTrace, instance: Instance) -> None:
+        super().__init__(foreign, instance)
+        self.semantics = semantics_of(instance.ir, instance.universe, bounded=False)
+
+    def _is_value(self, item: Json, kind: Type, value: Value) -> bool:
+        return stands_for(item, value)
+
+    def _states(self) -> list[State]:
+        """The states up to the first that the spec does not have."""
+        found: list[State] = []
+        ends = list(self.semantics.initial_states())
+        for index, given in enumerate(self.foreign.states):
+            where = f"{self.foreign.path}: state {index}"
+            if missing := [name for name in self.names if name not in given]:
+                raise TraceError(
+                    f"{where}: no value for {missing[0]} (there are: {', '.join(given)})"
+                )
+            items = [given[name] for name in self.names]
+            options = [end for end in ends if not isinstance(end, Trap)]
+            state = next((end for end in options if all(map(stands_for, items, end))), None)
+            if state is None:
+                return [*found, TlaValues(self._guessed(items, options))]
+            found.append(state)
+            ends = [*(step.target for step in self.semantics.successors(state)), state]
+        return found
+
+    def _guessed(self, items: list[Json], options: list[State]) -> Iterator[Value]:
+        """The values of a state for an error message. Those that are not recognised stay text."""
+        for at, item in enumerate(items):
+            known = (state[at] for state in options if stands_for(item, state[at]))
+            yield next(known, _Unrecognised(item))
+
+
+class _Unrecognised:
+    """An item that equals no value."""
+
+    def __init__(self, item: Json) -> None:
+        self.item = item
+
+    def __repr__(self) -> str:
+        return json.dumps(self.item)
 
 
 def broken_earlier(trace: Trace, instance: Instance) -> dict[str, int]:
@@ -189,9 +259,9 @@ def _shown(states: Sequence[State], instance: Instance) -> Iterator[tuple[Proper
         if item.kind is PropertyKind.ALWAYS_POSSIBLE or item.kind.of_runs:
             continue
         back = int(item.kind.of_steps)
-        for index in range(back, len(states)):
+        for index in range(0 if judges_start(item) else back, len(states)):
             try:
-                holds = semantics.holds(item.name, *states[index - back : index + 1])
+                holds = semantics.holds(item.name, *states[max(index - back, 0) : index + 1])
             except Trapped:
                 continue
             if holds is (item.kind in _WITNESSES):

@@ -1,4 +1,4 @@
-"""Traces of other tools as JSON: ITF of Apalache and Quint, and TLC's `-dumpTrace json`.
+"""Traces of other tools: ITF of Apalache and Quint, and TLC's output or its `-dumpTrace json`.
 
 Nothing is typed yet: `matching.py` finds the spec's states and steps in them.
 """
@@ -9,9 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ..itf.document import document_of, is_index, object_at, read_json
+from ..itf.document import document_of, is_index, object_at, parse_json, read_trace_text
 from ..itf.untyped import QUINT_ACTION, QUINT_PICKS
 from ..itf.values import Json, fail
+from .tlc_output import counterexample_in
 
 _IN_LOOP = "__InLoop"
 """One of the variables, all beginning with `__`, that Apalache adds for a temporal property."""
@@ -41,7 +42,10 @@ class ForeignTrace:
 
 def read_foreign(path: Path) -> ForeignTrace:
     """Read a trace of another tool; raises TraceError."""
-    root = read_json(path)
+    text = read_trace_text(path)
+    if printed := counterexample_in(text):
+        return _of_tlc(printed, str(path))
+    root = parse_json(text, str(path))
     if isinstance(root, dict) and "counterexample" in root:
         return _of_tlc(object_at(root["counterexample"], f"{path}: counterexample"), str(path))
     if isinstance(root, dict) and {"action", "state"} <= set(root):  # as earlier versions wrote it

@@ -9,7 +9,10 @@ import re
 
 from ..itf.values import Json
 
-_TOKEN = re.compile(r'\s*(<<|>>|\|->|:>|@@|[\[\]{}(),]|-?[0-9]+|"(?:[^"\\]|\\.)*"|[A-Za-z_0-9]+)')
+_LONGEST_INTERVAL = 1_000_000
+_TOKEN = re.compile(
+    r'\s*(<<|>>|\|->|:>|@@|\.\.|[\[\]{}(),]|-?[0-9]+|"(?:[^"\\]|\\.)*"|[A-Za-z_0-9]+)'
+)
 
 
 def parsed(text: str) -> Json:
@@ -55,10 +58,17 @@ class _TlaValueParser:
         if token.startswith('"'):
             return re.sub(r"\\(.)", r"\1", token[1:-1])
         if re.fullmatch("-?[0-9]+", token):
-            return int(token)
+            return self._interval(int(token)) if self.tokens[:1] == [".."] else int(token)
         if re.fullmatch("[A-Za-z_0-9]+", token):
             return token
         raise ValueError(token)
+
+    def _interval(self, low: int) -> Json:
+        self._expect("..")
+        high = int(self.tokens.pop(0))
+        if high - low > _LONGEST_INTERVAL:
+            raise ValueError(high)
+        return {"#set": list(range(low, high + 1))}
 
     def _expect(self, *allowed: str) -> str:
         token = self.tokens.pop(0)

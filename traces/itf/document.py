@@ -179,21 +179,25 @@ def read_document(path: str | Path) -> ItfDocument:
 
 def read_json(path: str | Path) -> Json:
     """The JSON in a file, in which no key occurs twice; raises TraceError."""
+    return parse_json(read_trace_text(path), str(path))
+
+
+def read_trace_text(path: str | Path) -> str:
+    """The text of a file; raises TraceError."""
     try:
         file = Path(path)
         if file.is_char_device() or file.is_block_device():  # /dev/zero has no end
             raise TraceError(f"{path}: a device, not a trace")
-        text = read_text(file)
+        return read_text(file)
     except OSError as error:
         raise TraceError(f"cannot read the trace {path}: {error.strerror}") from None
     except UnicodeDecodeError as error:
         raise TraceError(f"{path}: not UTF-8 text (byte {error.start})") from None
-    return _parse_json(text, str(path))
 
 
 def parse_document(text: str, path: str) -> ItfDocument:
     """Parse and validate ITF text. `path` is used in messages. Raises TraceError."""
-    return document_of(_parse_json(text, path), path)
+    return document_of(parse_json(text, path), path)
 
 
 def document_of(root: Json, path: str) -> ItfDocument:
@@ -227,7 +231,9 @@ def document_of(root: Json, path: str) -> ItfDocument:
     )
 
 
-def _parse_json(text: str, path: str) -> Json:
+def parse_json(text: str, path: str) -> Json:
+    """The JSON of a text. `path` is used in messages. Raises TraceError."""
+
     def unique(entries: list[tuple[str, Json]]) -> dict[str, Json]:
         item = dict(entries)
         if len(item) != len(entries):

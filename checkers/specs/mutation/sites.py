@@ -27,6 +27,10 @@ class MutationSite:
 
 def place_of(span: SourceSpan) -> MutationSite:
     """Locate a span. The texts are empty if the source cannot be read."""
+    if span.file.endswith(".tla"):
+        from ....language.tlaplus.inspection.texts import quoted
+
+        return MutationSite(span.file, span.line, "", quoted(span), "")
     lines = _lines(span.file)
     piece = lines[span.line - 1 : span.end_line]
     if not piece:

@@ -20,6 +20,8 @@ R = TypeVar("R")
 
 _GLANCE = 3_000
 """States of the first search of each mutant. Most violations are that near."""
+_SLOW_GLANCE = 200
+"""The same for mutants that are not compiled."""
 _MORE = 8
 """The factor from the limit of one search of a version to that of the next."""
 _ENDLESS = 2_000_000
@@ -75,12 +77,12 @@ class ClaimStrengthReview:
         yield from self._survey()
         self._surveyed = True
         whole = self._whole
-        yield from self._try_cheap(_GLANCE)
+        yield from self._try_cheap(self._near)
         yield from self._follow_hints(whole, costly=True)
         for name, flaw in self.unasked:
             if name in self._open():
                 yield from self._try(flaw, self._open(), _MORE * whole)
-        limit = _MORE * _GLANCE
+        limit = _MORE * self._near
         while _MORE * limit <= 2 * whole:
             yield from self._try_cheap(limit)
             limit *= _MORE
@@ -101,20 +103,20 @@ class ClaimStrengthReview:
     def _survey(self) -> Iterator[None]:
         """Do the short work that decides most claims."""
         whole = self._whole
-        yield from self._follow_hints(min(whole, _MORE * _GLANCE))
+        yield from self._follow_hints(min(whole, _MORE * self._near))
         yield from self._ask_for_types()
-        if whole <= _MORE * _GLANCE:
+        if whole <= _MORE * self._near:
             yield from self._glance()
         for flaw, names in self.case.broken.items():
             if any(name in names and self._is_new(name) for name in self._open()):
-                yield from self._try(flaw, self._open(), _MORE * _GLANCE)
+                yield from self._try(flaw, self._open(), _MORE * self._near)
                 yield from self._try(flaw, [n for n in self._open() if n in names], _MORE * whole)
         yield from self._follow_hints(whole)
         yield from self._glance()
 
     def _glance(self) -> Iterator[None]:
         """Give each mutant a short search, for as long as some claim has no hint."""
-        steps = self._try_cheap(_GLANCE)
+        steps = self._try_cheap(self._near)
         while any(map(self._is_new, self._open())):
             if next(steps, StopIteration) is not None:
                 return
@@ -137,16 +139,20 @@ class ClaimStrengthReview:
         return float(_URGENT ** (stage + any(map(self._is_new, names))))
 
     @property
+    def _near(self) -> int:
+        return _SLOW_GLANCE if self.base.is_mutable and not self.base.compiled else _GLANCE
+
+    @property
     def _whole(self) -> int:
         """A limit of states within which the searches of most versions end."""
-        return 2 * self.base.states + _GLANCE
+        return 2 * self.base.states + self._near
 
     def _is_new(self, name: str) -> bool:
         return name not in self.hints.hints and name not in self.case.accepted
 
     def _round(self, limit: int) -> Iterator[None]:
         """Search all versions that are not done, and conclude what follows."""
-        if limit > _MORE * _GLANCE:
+        if limit > _MORE * self._near:
             yield from self._ask_for_induction()
         yield from self._try_cheap(limit)
         for version in self._versions():
@@ -154,7 +160,7 @@ class ClaimStrengthReview:
             if limit == _MORE * self._whole and version not in self.base.cheap:
                 yield from self._prove(version)
         for name in self._open():
-            if self.base.compiled and not self._undone(name):
+            if self.base.is_mutable and not self._undone(name):
                 self.empty[name] = FindingKind.UNTESTED, "no flaw and no mutant violates it"
 
     def _try_cheap(self, limit: int) -> Iterator[None]:
@@ -253,6 +259,7 @@ class ClaimStrengthReview:
     def _open(self) -> list[str]:
         """The claims that hold and are not decided. The manifest's word saves a long search."""
         decided = {*self.tested, *self.empty, *(self.case.accepted if self._surveyed else ())}
+        decided.update(self.case.implicit)
         return [name for name in self.base.holding if name not in decided]
 
     def _left(self, version: Version, claims: Sequence[str]) -> list[str]:
@@ -276,7 +283,7 @@ class ClaimStrengthReview:
             worth, why = ClaimStrength.EMPTY, self.empty[name][1]
         elif name in self.tested:
             worth, why = ClaimStrength.TESTED, described(self.tested[name])
-        elif name in self.base.holding and not self.base.compiled:
+        elif name in self.base.holding and not self.base.is_mutable:
             why = "no flaw is known to violate it, and a spec that is not compiled has no mutants"
         elif name in self.base.holding:
             every = counted(len(self._versions()), "flaw or mutant", "flaws and mutants")

@@ -8,8 +8,8 @@ from __future__ import annotations
 import linecache
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from enum import Enum
 
+from ....language.inspection import CoverPoint, Site
 from ....language.instance import Instance
 from ....language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
 from ....language.ir.types import BOOL
@@ -20,27 +20,6 @@ from ..line_coverage import compile_with_flags, count_flags, set_flag
 from ..mutation.schema import supplying_guards
 
 _PART = 1 << 12  # states that are expanded at once
-
-
-class CoverPoint(Enum):
-    """Something that can happen at a place of an action."""
-
-    REFUSES = "is never false"
-    THEN = "is never true in a step"
-    ELSE = "is never false in a step"
-    LOOP = "is empty in every step"
-
-    @property
-    def mutation(self) -> str:
-        """The kind of mutant that changes nothing where the event never happens."""
-        return {
-            CoverPoint.REFUSES: "a guard is missing",
-            CoverPoint.THEN: "the condition is never taken for true",
-            CoverPoint.ELSE: "the condition is always taken for true",
-        }.get(self, "")
-
-
-Site = tuple[SourceSpan, CoverPoint]
 
 
 @dataclass

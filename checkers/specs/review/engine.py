@@ -61,7 +61,12 @@ def review(
         session.run(parts, progress)
     except KeyboardInterrupt:
         interrupted = True
-    ratings = [one.rating(name) for one in claims for name in one.case.claims]
+    ratings = [
+        one.rating(name)
+        for one in claims
+        for name in one.case.claims
+        if name not in one.case.implicit
+    ]
     findings = [
         *_merged(claims),
         *nearby.findings(),
@@ -80,6 +85,7 @@ def review(
             *fair.unfinished(),
             *harmless.unfinished(),
             *usage.unfinished(),
+            *subject.left_out,
         ),
         seconds=time.monotonic() - begun,
         interrupted=interrupted,

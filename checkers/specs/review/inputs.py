@@ -41,6 +41,10 @@ class ReviewedInstance:
     node_sets: tuple[str, ...] = ()
     """The `sizes` that are numbers of nodes."""
     witnesses: tuple[str, ...] = ()
+    implicit: tuple[str, ...] = ()
+    """The claims that are checked by default. Nobody has made them, so they get no rating."""
+    fixed_sizes: tuple[str, ...] = ()
+    """The numbers and node sets that are not known to be `sizes`."""
 
 
 @dataclass(frozen=True)
@@ -64,7 +68,7 @@ class ReviewedParameter:
         """The values next to one."""
         if self.values:
             return [other for other in self.values if other != value]
-        return [int(value) - 1, int(value) + 1]
+        return [] if isinstance(value, str) else [value - 1, value + 1]
 
 
 @dataclass(frozen=True)
@@ -103,3 +107,5 @@ class ReviewedModel:
     unwound: Callable[[Instance, CheckResult], Instance | None] = lambda *_: None
     random_steps: int = 0
     """The steps of each search with random runs."""
+    left_out: tuple[str, ...] = ()
+    """The instances that are meant to hold but cannot be among the `cases`, with the reasons."""

@@ -14,6 +14,7 @@ from .session import NO_TIME, ReviewScheduler
 
 _FIRST_SEARCH = 30_000
 """States of the first search of each instance. Most violations are that near."""
+_NOT_GROWING = "only the constants under `grow` in the manifest are raised"
 _FIXED = "it is a constant; make it a parameter of the spec"
 
 
@@ -131,6 +132,11 @@ class NearbyInstanceChecker:
             for bound in self.session.subject.fixed_bounds:
                 change = f"a higher bound than `{bound}`"
                 yield NearbyCheck(name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _FIXED)
+            if one.case.fixed_sizes:
+                change = f"larger values of {', '.join(one.case.fixed_sizes)}"
+                yield NearbyCheck(
+                    name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _NOT_GROWING
+                )
             for trial in self._trials.get(name, ()):
                 about = name, trial.change
                 if trial.violated:

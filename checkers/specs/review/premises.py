@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ....language.evaluation.traps import has_assertions
+from ....language.inspection import premise_name
 from ....language.ir import nodes
 from ....language.ir.types import BOOL
 from ....language.ir.walk import find, locals_read, rewritten
@@ -27,7 +28,7 @@ def premise_of(claim: nodes.Property) -> nodes.Property | None:
     kind = (
         nodes.PropertyKind.SOMETIMES_STEP if claim.kind.of_steps else nodes.PropertyKind.SOMETIMES
     )
-    return nodes.Property(f"the premise of {claim.name}", kind, test)
+    return nodes.Property(premise_name(claim.name), kind, test)
 
 
 def _asks(claim: nodes.Expr) -> nodes.Expr:

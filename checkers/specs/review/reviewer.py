@@ -9,15 +9,15 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.evaluation.traps import is_limit
+from ....language.inspection import MutantName, Site, SpecVariants, premise_name
 from ....language.instance import Instance
 from ....language.ir import nodes
 from ....language.ir.capacity import Key, OutOfCapacity
 from ....language.ir.walk import find, parts_of, rewritten
-from ....language.outline import SpecOutline
+from ....language.outline import SpecOutline, inspector_of
 from ....language.progress import assumed_fairness
 from ....language.retries import with_capacity
 from ....support.errors import UsageError
@@ -34,8 +34,9 @@ from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
 from ..second_opinion.aliasing import may_differ, store_that_ran
 from ..second_opinion.plain_search import search_under_cpython
-from .coverage import CoverageProbes, Site
+from .coverage import CoverageProbes
 from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
+from .plain_searches import reachable_states, violations_in
 from .premises import premise_of
 from .violations import (
     CheckBudget,
@@ -51,13 +52,6 @@ _UNPACKED = 5_000  # states; one takes up to a millisecond
 _PAST_ERRORS = ", although a check first meets a value outside its declared type"
 
 
-class MutantName(NamedTuple):
-    """The name of a mistake, which is the same in all instances."""
-
-    kind: str
-    span: nodes.SourceSpan
-
-
 Version = MutantName | str
 """A wrong version of the spec: a mutant, or a flaw by its name."""
 
@@ -68,7 +62,8 @@ class UnmutatedSpecCheck:
 
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
     names what is violated, and `reason` says why a claim is none of these. The mutants in `cheap`
-    need no compiling; a spec that is not `compiled` has none. `taken` and `places` are by action.
+    need no compiling. A class that is not `compiled` has none, and only then `is_mutable` is False.
+    `taken` and `places` are by action.
     `fair_faults` has for a claim that holds the faults whose fairness it assumes, if there are any.
     """
 
@@ -86,6 +81,7 @@ class UnmutatedSpecCheck:
     symmetric: bool = False
     capacities: Mapping[Key, int] = field(default_factory=dict)
     fair_faults: Mapping[str, Mapping[str, nodes.Kind]] = field(default_factory=dict)
+    is_mutable: bool = True
 
 
 @dataclass(frozen=True)
@@ -125,6 +121,10 @@ class InstanceReviewer:
         instance = self._subject.build(self._case.parameters, self._case.flaws)
         instance.take_capacities({**instance.capacities, **self.base.capacities})
         return instance
+
+    @cached_property
+    def _variants(self) -> SpecVariants[Instance] | None:
+        return self._instance.variants()
 
     @cached_property
     def _mistakes(self) -> dict[MutantName, SpecMutation]:
@@ -178,11 +178,13 @@ class InstanceReviewer:
     def baseline(self, effort: CheckBudget) -> UnmutatedSpecCheck:
         """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
         instance, claims = self._instance, self._case.claims
-        probed, premises = instance, {}
+        variants = self._variants
+        probed = variants.with_premises(claims) if variants else instance
         if instance.compiled:
-            premises = _premises(instance.ir, claims)
             probed = instance.edited(lambda ir: _with_premises(ir, claims))
-        names = [*claims, *(one.name for one in premises.values())]
+        known = {claim.name for claim in probed.ir.properties}
+        premises = {name: premise_name(name) for name in claims if premise_name(name) in known}
+        names = [*claims, *premises.values()]
         result = self._checked(probed, names, effort)
         if variant := self._subject.unwound(instance, result):
             self._instance = variant
@@ -193,30 +195,43 @@ class InstanceReviewer:
         idle = {
             name: "its premise is never true"
             for name in holding
-            if name in empty or (name in premises and premises[name].name not in result.witnesses)
+            if name in empty or (name in premises and premises[name] not in result.witnesses)
         }
         unfair = (name for name, fair in result.fair_runs.items() if not fair)
         idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
-        found = [one for one in result.violations if one.kind != "sometimes"]
+        found = [one for one in result.violations if not one.kind.startswith("sometimes")]
         failed = {one.property: one.message for one in found if not _is_at_limit(one)}
         ir = instance.ir
+        is_mutable = instance.compiled or variants is not None
+        mutants, cheap = self._mutants()
         self.base = UnmutatedSpecCheck(
             holding=tuple(holding),
             idle=idle,
             failed=failed,
             reason=result.reason or "the check has stopped at a violation",
-            complete=instance.compiled and not (result.cut_short or result.at_capacity or found),
+            complete=is_mutable and not (result.cut_short or result.at_capacity or found),
             states=result.distinct_states or 0,
             taken=result.coverage,
             places={one.name: one.span for one in ir.actions},
-            mutants=(*self._mistakes, *self._extremes),
-            cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
+            mutants=mutants,
+            cheap=cheap,
+            is_mutable=is_mutable,
             compiled=instance.compiled,
             symmetric=self._case.symmetry and not result.unreduced,
             capacities=dict(instance.capacities),
-            fair_faults=_fair_faults(ir, [name for name in holding if name not in idle]),
+            fair_faults=_fair_faults(instance, [name for name in holding if name not in idle]),
         )
         return self.base
+
+    def _mutants(self) -> tuple[tuple[MutantName, ...], frozenset[MutantName]]:
+        """All mutants, and those that need no compiling."""
+        if self._variants:
+            every = tuple(self._variants.mistakes())
+            return every, frozenset(every)
+        cheap = (
+            name for name, mistake in self._mistakes.items() if mistake in self._schema.numbers
+        )
+        return (*self._mistakes, *self._extremes), frozenset(cheap)
 
     def _checked(
         self, instance: Instance, names: Sequence[str], effort: CheckBudget
@@ -225,7 +240,11 @@ class InstanceReviewer:
         if not instance.compiled:
             limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
             return search_under_cpython(
-                instance, properties=properties, limits=limits, deadlock=deadlock
+                instance,
+                properties=properties,
+                limits=limits,
+                deadlock=deadlock,
+                symmetry=self._case.symmetry,
             )
         return explore_compiled(
             instance,
@@ -247,6 +266,10 @@ class InstanceReviewer:
 
     def coverage(self, known: frozenset[Site]) -> tuple[set[Site], set[Site]]:
         """The sites of the model's own code, and those beyond `known` that are seen here."""
+        if inspector := inspector_of(self._instance.ir):
+            return inspector.coverage(
+                reachable_states(self._instance, symmetry=self._case.symmetry)
+            )
         others = self._subject.environment | self._subject.inherited
         probes = CoverageProbes(self._instance)
         sites = {site for site in probes.names if site[0].file not in others}
@@ -295,6 +318,10 @@ class InstanceReviewer:
         claims: Sequence[str],
         effort: CheckBudget,
     ) -> KillReport:
+        if self._variants and isinstance(version, MutantName):
+            mutant = self._flawed.get(version) or self._variants.mutant(version)
+            self._flawed[version] = mutant
+            return violations_in(mutant, claims, effort, symmetry=self._case.symmetry)
         mistake = self._mistakes.get(version) if isinstance(version, MutantName) else None
         number = mistake and self._schema.numbers.get(mistake)
         if number and (finder := self._finder(kind)):
@@ -470,6 +497,11 @@ class InstanceReviewer:
         Raises LimitReached if there is no answer within the limits.
         """
         ours, theirs = self._instance, self._built(parameters, self._case.flaws)
+        if theirs is not None and self._variants:
+            self._counts = self._counts or self._counted(ours, effort)
+            if self._counts == self._counted(theirs, effort):
+                raise LimitReached("without IR, the claims cannot be compared", Limit.METHOD)
+            return True
         if theirs is None or theirs.ir == ours.ir:
             return False
         if not theirs.compiled:
@@ -505,11 +537,15 @@ def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
     return states(ours) == states(theirs)
 
 
-def _fair_faults(ir: nodes.SpecIR, claims: Sequence[str]) -> dict[str, dict[str, nodes.Kind]]:
+def _fair_faults(instance: Instance, claims: Sequence[str]) -> dict[str, dict[str, nodes.Kind]]:
+    ir = instance.ir
+    variants = instance.variants()
     faults = {one.name: one.kind for one in ir.actions if one.kind.is_fault}
     found = {}
     for claim in (one for one in ir.properties if one.name in claims):
         fair = {name for one in assumed_fairness(ir, claim) for name in one.actions}
+        if variants and claim.fairness:
+            fair |= variants.fair_actions()
         found[claim.name] = {name: kind for name, kind in faults.items() if name in fair}
     return {name: some for name, some in found.items() if some}
 
@@ -520,6 +556,8 @@ def _without_fairness(instance: Instance, steps: Sequence[str]) -> Instance:
     def rest(actions: Sequence[str]) -> tuple[str, ...]:
         return tuple(name for name in actions if name not in steps)
 
+    if variants := instance.variants():
+        return variants.with_unfair(steps)
     if isinstance(instance.ir, SpecOutline):
         rules = instance.ir.semantics.machine.rules.fairness
         rules |= {name: replace(one, actions=rest(one.actions)) for name, one in rules.items()}

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from ....language.declare.processes import ALL_ENDED
+from ....language.inspection import CoverPoint, Site
 from ....language.ir.nodes import SourceSpan
 from ....support.files import from_here
 from ..mutation.sites import place_of
 from .claims import ClaimStrengthReview
-from .coverage import CoverPoint, Site
 from .inputs import ReviewedParameter
 from .options import gaps
 from .result import FindingKind, ReviewFinding

@@ -27,10 +27,15 @@ _REFUSED = (ast.Lambda, ast.NamedExpr, ast.Await, ast.Yield, ast.YieldFrom, ast.
 _numbers = itertools.count()
 
 
-def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
-    """A witness of an expression, in which `self.` may be left out. Raises UsageError."""
+def require_short(text: str) -> None:
+    """Raise UsageError for a condition that is too long."""
     if len(text) > LONGEST:
         raise UsageError(f"the condition is longer than {LONGEST} characters")
+
+
+def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
+    """A witness of an expression, in which `self.` may be left out. Raises UsageError."""
+    require_short(text)
     try:
         tree = ast.parse(text.strip(), mode="eval")
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:

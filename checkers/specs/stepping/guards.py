@@ -12,9 +12,10 @@ from typing import Any
 from ....language.cpython.semantics import CPythonSemantics
 from ....language.declare.declarations import require, within
 from ....language.ir.nodes import Action, SourceSpan
+from ....language.outline import inspector_of
 from ....language.values.core import State
 from ....language.values.labels import Label
-from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards
+from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards, guard_of
 from ....traces.formatting import show_briefly, step_text
 from .navigator import StateNavigator
 
@@ -34,17 +35,10 @@ def disabled_steps(
     navigator: StateNavigator, state: State
 ) -> Iterator[tuple[str, list[DisabledSteps], int]]:
     """Yield each action with some of its forbidden steps, and the number of the others."""
-    semantics: Any = navigator.semantics
     enabled = {(one.label.action, one.label.parameters) for one in navigator.moves(state).values()}
     for action in navigator.ir.actions:
-        names = [one.name for one in action.parameters]
-        rows = semantics.bindings(action.name, state)
-        every = [tuple(zip(names, row, strict=True)) for row in rows]
-        off = [
-            Label(action.name, action.kind, one)
-            for one in every
-            if (action.name, one) not in enabled
-        ]
+        every = _candidates(navigator, action, state)
+        off = [label for label in every if (label.action, label.parameters) not in enabled]
         found = [
             DisabledSteps(step_text(one), _guards(navigator, action, one, state))
             for one in off[:MOST]
@@ -55,11 +49,23 @@ def disabled_steps(
             yield action.name, found, max(0, len(off) - MOST)
 
 
+def _candidates(navigator: StateNavigator, action: Action, state: State) -> list[Label]:
+    if inspector := inspector_of(navigator.ir):
+        return inspector.candidates(action.name, state)
+    semantics: Any = navigator.semantics
+    names = [parameter.name for parameter in action.parameters]
+    rows = semantics.bindings(action.name, state)
+    return [Label(action.name, action.kind, tuple(zip(names, row, strict=True))) for row in rows]
+
+
 def _guards(
     navigator: StateNavigator, action: Action, label: Label | None, state: State
 ) -> tuple[FalseGuard, ...]:
     """The false guards of a step; without a label, those that leave the action no arguments."""
     semantics, universe = navigator.semantics, navigator.instance.universe
+    if label is None and (inspector := inspector_of(navigator.ir)):
+        parts = inspector.false_guards(action.name, state, None)
+        return tuple(guard_of(part, show_briefly) for part in parts)
     if not isinstance(semantics, CPythonSemantics):
         if label is None:
             return drawing_guards(action, navigator.ir, universe)

@@ -10,6 +10,7 @@ from functools import cached_property, lru_cache
 from ....language.base.kinds import PropertyKind, TrapKind
 from ....language.evaluation.traps import ASSERTIONS
 from ....language.instance import Instance
+from ....language.outline import judges_start
 from ....language.values.core import State
 from ....language.values.labels import Transition, Trap, Trapped
 from ....support.errors import UsageError
@@ -100,7 +101,11 @@ class StateNavigator:
     def violated(self, states: Sequence[State]) -> dict[str, str]:
         """The properties, with their kinds, that a state violates, or the step to a second one."""
         run = Trace((), tuple(states), (), TraceMeta(""))
-        kinds = ("always", "step", "refinement") if len(states) > 1 else ("always",)
+        kinds: tuple[str, ...] = (
+            ("always", "step", "refinement") if len(states) > 1 else ("always",)
+        )
+        if len(states) == 1 and states[0] in self._initial:
+            kinds += ("step",)  # Such a claim may say what holds initially.
         ir = self.ir if self.instance.compiled else replace(self.ir, refinements=())
         found = property_values(run, self.semantics, ir, self.instance.universe)
         false = (one for one in found if one.kind in kinds and one.values[-1] is False)
@@ -120,8 +125,13 @@ class StateNavigator:
             )
             name = next(same, None)
             names.append(name or step_text(step.label))
-            lost += [number] * (name is None)
+            # A counterexample may end with a step beyond a bound, which is no move.
+            if name is None and not self._is_cut(state, step):
+                lost.append(number)
         return NamedPath(self.starts.index(trace.states[0]), tuple(names)), min(lost, default=None)
+
+    def _is_cut(self, state: State, step: Transition) -> bool:
+        return self.goes_on(state) and step in self.semantics.taken(state, step.label)
 
     def reached(self, roots: dict[State, NamedPath]) -> Iterator[tuple[State, NamedPath]]:
         """Yield the states that `roots` lead to, nearest first, each with a shortest path."""
@@ -162,6 +172,10 @@ class StateNavigator:
         """
         deadline = Deadline(seconds)
         kind = next((one.kind for one in self.ir.properties if one.name == goal), None)
+        if any(claim.name == goal for claim in filter(judges_start, self.ir.properties)):
+            for state, path in roots.items():
+                if not (path.steps or self._value(goal, state)):
+                    return path
         for count, (state, path) in enumerate(self.reached(roots)):
             if deadline.is_over:
                 raise LimitReached(done=count)

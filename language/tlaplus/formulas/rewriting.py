@@ -47,21 +47,24 @@ def unfolded(call: Call) -> Term:
     """The body of a definition, with the arguments of a call in place of its parameters."""
     definition = call.definition
     arguments = dict(zip(definition.parameters, call.arguments, strict=True))
-    return _Copier(arguments).term(definition.body)
+    return Copier(arguments).term(definition.body)
 
 
 def copied(term: Term) -> Term:
     """An equal term that shares no bound name or local definition with any other."""
-    return _Copier({}).term(term)
+    return Copier({}).term(term)
 
 
-class _Copier:
+class Copier:
+    """Copies terms, with some `arguments` in place of their names."""
+
     def __init__(self, arguments: Mapping[Name, Term]) -> None:
         self._arguments = arguments
         self._names: dict[Name, Name] = {}
         self._definitions: dict[Definition, Definition] = {}
 
     def term(self, term: Term) -> Term:
+        """The copy of a term."""
         match term:
             case terms.Literal() | terms.Variable():
                 return term
@@ -124,4 +127,4 @@ class _Copier:
         if not arguments:
             return given
         assert isinstance(given, terms.Lambda)
-        return _Copier(dict(zip(given.parameters, arguments, strict=True))).term(given.body)
+        return Copier(dict(zip(given.parameters, arguments, strict=True))).term(given.body)

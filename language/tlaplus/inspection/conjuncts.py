@@ -38,7 +38,10 @@ class Descent:
                 return inner, scope
             case (Builtin("/\\", operands), False) | (Builtin("\\/", operands), True):
                 options = ((operand, scope) for operand in operands)
-            case (Binding(Binder.FORALL, bounds, body), False) | (Binding(Binder.EXISTS, bounds, body), True):
+            case (Binding(Binder.FORALL, bounds, body), False) | (
+                Binding(Binder.EXISTS, bounds, body),
+                True,
+            ):
                 options = ((body, inner) for inner in parts.bindings(bounds, scope))
             case Builtin("=>", (premise, conclusion)), False:
                 self.reasons.append((premise, scope))

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ...inspection import CoverPoint, Site
-from ..core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Literal, Term, subterms
+from ..core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Literal, Term
 from ..core.values import Value
 from ..evaluation.errors import EvaluationError
 from .scopes import PartEvaluator, Scope
@@ -57,8 +57,14 @@ class ActionWalk:
             case Builtin("\\/"):
                 return True in [self._disjunct(disjunct, scope) for disjunct in term.arguments]
             case Binding(Binder.EXISTS) if not any(map(parts.is_action, _domains(term))):
-                found = [self._passes(term.body, inner) for inner in parts.bindings(term.bounds, scope)]
-                return any(found) if found else all(self._offers(domain, scope) for domain in _domains(term))
+                found = [
+                    self._passes(term.body, inner) for inner in parts.bindings(term.bounds, scope)
+                ]
+                return (
+                    any(found)
+                    if found
+                    else all(self._offers(domain, scope) for domain in _domains(term))
+                )
             case Builtin("\\in", (_, domain)) if not parts.is_action(domain):
                 return self._offers(domain, scope)
             case Case() if not any(parts.is_action(condition) for condition, _ in term.arms):

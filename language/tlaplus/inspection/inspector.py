@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from ...inspection import FalseFormula, ReadValue, Site
+from ...values.labels import Label
 from ...values.tla import entries_of, entry_name, for_reading
 from ..core.specification import Specification
 from ..core.terms import Builtin, Term
@@ -26,7 +27,9 @@ _MOST_GUARDS = 8
 class ModuleInspector:
     """See `SourceInspector`."""
 
-    def __init__(self, specification: Specification, evaluator: Evaluator, form: PublicForm) -> None:
+    def __init__(
+        self, specification: Specification, evaluator: Evaluator, form: PublicForm
+    ) -> None:
         self._specification = specification
         self._evaluator = evaluator
         self._form = form
@@ -84,9 +87,10 @@ class ModuleInspector:
     def _walked(self, action: str, state: State) -> ActionWalk:
         return ActionWalk(self._parts, self._actions[action].body, Scope(state))
 
-    def candidates(self, action: str, state: State) -> list[tuple[Value, ...]]:
+    def candidates(self, action: str, state: State) -> list[Label]:
         """See `SourceInspector`."""
-        return list(map(self._form.values, self._walk(action, exact_state(state)).candidates))
+        rows = self._walk(action, exact_state(state)).candidates
+        return [self._form.label(self._actions[action], row) for row in rows]
 
     def false_guards(
         self, action: str, state: State, arguments: tuple[Value, ...] | None

@@ -54,7 +54,9 @@ def _is_code(definition: Definition, uses: UseTable) -> bool:
 def mistakes_in(actions: Iterable[Term], uses: UseTable) -> list[MutantName]:
     """The mistakes that can be made in some actions."""
     found = {name for term in written_terms(actions, uses) for name, _ in mistakes_at(term, uses)}
-    return sorted(found, key=lambda name: (_RANKS.get(name.kind, 2), *vars(name.span).values(), name.kind))
+    return sorted(
+        found, key=lambda name: (_RANKS.get(name.kind, 2), *vars(name.span).values(), name.kind)
+    )
 
 
 def mistakes_at(term: Term, uses: UseTable) -> Iterator[tuple[MutantName, Term]]:

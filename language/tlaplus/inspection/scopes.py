@@ -80,7 +80,9 @@ class PartEvaluator:
         for element in self._order.sorted(domain) if type(domain) is frozenset else ():
             values = element if first.is_tuple else (element,)
             if type(values) is tuple and len(values) == len(first.names):
-                inner = replace(scope, names=scope.names + first.names, values=scope.values + values)
+                inner = replace(
+                    scope, names=scope.names + first.names, values=scope.values + values
+                )
                 yield from self.bindings(others, inner)
 
 

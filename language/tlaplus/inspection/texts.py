@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import re
 import textwrap
+from itertools import takewhile
+from pathlib import Path
 
 from ....support.files import lines_of
+from ...base.diagnostics import SpecErrors
 from ...base.kinds import SourceSpan
-from ..syntax.sources import read_source
+from ..modules.finding import text_of
 
+_COMMENT_LINE = re.compile(r"\s*(\\\*.*|\(\*.*\*\))\s*")
 _LONGEST = 120  # characters of a quoted formula
 _STRING_OR_COMMENT = re.compile(r'("(?:[^"\\\n]|\\.)*")|\\\*[^\n]*|\(\*.*?\*\)', re.DOTALL)
 
@@ -16,8 +20,8 @@ _STRING_OR_COMMENT = re.compile(r'("(?:[^"\\\n]|\\.)*")|\\\*[^\n]*|\(\*.*?\*\)',
 def source_lines(file: str) -> list[str]:
     """The lines of a module; none if it cannot be read any more."""
     try:
-        return lines_of(read_source(file))
-    except (OSError, UnicodeError):
+        return lines_of(text_of(Path(file)))
+    except SpecErrors:
         return []
 
 
@@ -35,3 +39,20 @@ def text_at(span: SourceSpan) -> str:
 def quoted(span: SourceSpan) -> str:
     """The same, cut off if it is long."""
     return textwrap.shorten(text_at(span), _LONGEST, placeholder=" ...")
+
+
+def comment_on(span: SourceSpan) -> str:
+    """The first paragraph of the comment at a declaration: beside it, above it, or after `==`."""
+    lines = source_lines(span.file)
+    own = "".join(lines[span.line - 1 : span.line])
+    above = list(takewhile(_COMMENT_LINE.fullmatch, reversed(lines[: span.line - 1])))
+    below = list(takewhile(_COMMENT_LINE.fullmatch, lines[span.line :]))
+    code, _, beside = own.partition("\\*")
+    if beside or (below and code.rstrip().endswith("==")):
+        return _first_paragraph([beside, *below])
+    return _first_paragraph(above[::-1])
+
+
+def _first_paragraph(lines: list[str]) -> str:
+    words = (re.sub(r"^\s*[(\\]\*+\)?|\*+\)\s*$", "", line).strip() for line in lines)
+    return " ".join("\n".join(words).strip().partition("\n\n")[0].split())

@@ -16,7 +16,6 @@ from ..core.uses import Level, UseTable
 from ..core.values import FALSE
 from ..formulas.refusals import refuse_effects
 from ..formulas.rewriting import copied
-from ..modules.reading import read_expression
 from .mistakes import Rewriter, mistakes_at, mistakes_in, written_terms
 from .premises import premise_of
 
@@ -44,11 +43,15 @@ class ModuleVariants(Generic[_Instance]):
             return dict(mistakes_at(term, self._uses)).get(mistake, term)
 
         rewriter = Rewriter(mistaken, self._uses)
-        actions = tuple(replace(action, body=rewriter.term(action.body)) for action in self._own.actions)
+        actions = tuple(
+            replace(action, body=rewriter.term(action.body)) for action in self._own.actions
+        )
         return self._build(replace(self._own, actions=actions, fairness=self._fairness(rewriter)))
 
     def _fairness(self, rewriter: Rewriter) -> tuple[Fairness, ...]:
-        return tuple(replace(formula, step=rewriter.term(formula.step)) for formula in self._own.fairness)
+        return tuple(
+            replace(formula, step=rewriter.term(formula.step)) for formula in self._own.fairness
+        )
 
     def with_premises(self, claims: Collection[str]) -> _Instance:
         """See `SpecVariants`. A search itself says if a claim of progress is never awaited."""
@@ -62,7 +65,7 @@ class ModuleVariants(Generic[_Instance]):
     def with_witness(self, name: str, condition: str) -> _Instance:
         """See `SpecVariants`. A condition with primes is about a step."""
         try:
-            formula = read_expression(self._own.module, condition)
+            formula = self._own.module.term_of(condition)
             sink = DiagnosticSink()
             refuse_effects([formula], sink)
             sink.raise_if_any()
@@ -99,4 +102,6 @@ class ModuleVariants(Generic[_Instance]):
             is_named = isinstance(term, Call) and term.definition.span in spans
             return Literal(FALSE, term.span) if is_named else term
 
-        return self._build(replace(self._own, fairness=self._fairness(Rewriter(unfair, self._uses))))
+        return self._build(
+            replace(self._own, fairness=self._fairness(Rewriter(unfair, self._uses)))
+        )

@@ -1,0 +1,40 @@
+"""The text of a TLA+ module for pages: its comments, its assumptions and its files."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...language.instance import Instance
+from ...language.tlaplus.inspection.texts import comment_on, source_lines, text_at
+from ...language.tlaplus.instance import ModuleInstance
+from ...reports.contents import ProtocolReport, SpecGlossary
+from ..catalog.locations import relative
+from ..catalog.registry import Model
+
+
+def module_glossary(instance: Instance) -> SpecGlossary:
+    """The comments on the actions and the variables."""
+    ir = instance.ir
+    return SpecGlossary(
+        steps={action.name: comment_on(action.span) for action in ir.actions if action.span},
+        variables={each.name: comment_on(each.span) for each in ir.variables if each.span},
+    )
+
+
+def with_module_text(report: ProtocolReport, model: Model, instance: Instance) -> ProtocolReport:
+    """A report with the assumptions, the claims and the files of its module."""
+    assert isinstance(instance, ModuleInstance)
+    module = instance.specification.module
+    others = (model.for_instance(case.judged.instance) for case in report.cases)
+    files = dict.fromkeys([*module.files, *(file for other in others for file in other.files)])
+    texts = {
+        claim.name: text_at(claim.body.span) for claim in module.invariants + module.properties
+    }
+    return replace(
+        report,
+        assumptions=tuple(text_at(assumption.span) for assumption in module.assumptions),
+        definitions={
+            claim.name: texts.get(claim.source, "") for claim in instance.specification.claims
+        },
+        files={relative(str(file)): tuple(source_lines(str(file))) for file in files},
+    )
