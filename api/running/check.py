@@ -8,12 +8,14 @@ from pathlib import Path
 from ...checkers.result import PYTHON, SWARM, CheckResult
 from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
+from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ..catalog.expectations import unmet_counts
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, stored
 from ..folders import DEFAULT_TRACE_DIR
+from ..observer import notify
 from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
 from .instances import build, runnable, under_python
@@ -34,9 +36,8 @@ def run(
 
     Pass `instance` if it has already been built from these settings.
     """
+    engine = _engine_for(model, engine, limits)
     limits = replace(limits, at_random=engine == SWARM)
-    if model.engines is not None and engine not in model.engines:
-        model.require_class(f"--engine {engine}")
     make = runnable if engine in (model.engines or (EXPLORE, SWARM)) else build
     if engine == PYTHON:
         make = under_python
@@ -65,6 +66,19 @@ def run(
         command=command,
         trace_dir=trace_dir,
     )
+
+
+def _engine_for(model: Model, engine: str, limits: CheckLimits) -> str:
+    """The engine that does the work of another on a model. Raises UsageError if none does."""
+    if model.engines is None or engine in model.engines:
+        return engine
+    if engine not in ("simulate", "stateful"):
+        model.require_class(f"--engine {engine}")
+    if limits.against is not None or limits.operator:
+        problem = f"--engine {engine} drives code only along a spec in Python"
+        raise UsageError(f"{problem}: `quorate conform` takes random runs along {model.name}")
+    notify(f"note: the random runs of a module are those of --engine {SWARM}")
+    return SWARM
 
 
 def _may_have_other_counts(

@@ -6,10 +6,9 @@ import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from functools import cache, cached_property, lru_cache
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ..base.kinds import Kind
-from ..inspection import SourceInspector
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
 from .core.specification import Action, Fairness, Specification
@@ -18,6 +17,9 @@ from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .machine import ModuleMachine
 from .public import PublicForm, exact_state, exact_value, trap_of
+
+if TYPE_CHECKING:
+    from .inspection.inspector import ModuleInspector
 
 _REMEMBERED_EXPANSIONS = 4096
 
@@ -70,7 +72,7 @@ class ModuleSemantics:
         return ModuleMachine(self.specification, self.evaluator, self.form)
 
     @cached_property
-    def inspector(self) -> SourceInspector:
+    def inspector(self) -> ModuleInspector:
         """See `OutlineSemantics`."""
         from .inspection.inspector import ModuleInspector  # A check that holds does not need it.
 
@@ -238,7 +240,7 @@ class ModuleSemantics:
 
     def printed(self, state: State, label: Label | None) -> str:
         """See `OutlineSemantics`."""
-        return ""
+        return "" if label is None else self.inspector.printed(state, label)
 
     def restored(
         self, states: Sequence[State], labels: Sequence[Label], loop: int | None

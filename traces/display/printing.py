@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from ...language.instance import Instance
+from ...language.outline import SpecOutline
 from ...language.reference import ReferenceSemantics
+from ...language.semantics import OutlineSemantics
 from ...support.escaping import plain
 from ..trace import Trace
 
 
 def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     """The printed lines by step, with 0 for the start. Silent steps are left out."""
-    from ...language.cpython.semantics import CPythonSemantics
-
-    reference = instance.reference()
-    if not isinstance(reference, ReferenceSemantics | CPythonSemantics):
+    reference: OutlineSemantics | ReferenceSemantics
+    if isinstance(instance.ir, SpecOutline):
+        reference = instance.ir.semantics
+    elif isinstance(compiled := instance.reference(), ReferenceSemantics):
+        reference = compiled
+    else:
         return {}
     labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
     start = reference.printed(trace.states[0], None)

@@ -10,6 +10,7 @@ import re
 from ..itf.values import Json
 
 _LONGEST_INTERVAL = 1_000_000
+_ESCAPED = {"n": "\n", "t": "\t", "r": "\r", "f": "\f"}
 _TOKEN = re.compile(
     r'\s*(<<|>>|\|->|:>|@@|\.\.|[\[\]{}(),]|-?[0-9]+|"(?:[^"\\]|\\.)*"|[A-Za-z_0-9]+)'
 )
@@ -56,7 +57,7 @@ class _TlaValueParser:
             case "TRUE" | "FALSE":
                 return token == "TRUE"
         if token.startswith('"'):
-            return re.sub(r"\\(.)", r"\1", token[1:-1])
+            return re.sub(r"\\(.)", lambda found: _ESCAPED.get(found[1], found[1]), token[1:-1])
         if re.fullmatch("-?[0-9]+", token):
             return self._interval(int(token)) if self.tokens[:1] == [".."] else int(token)
         if re.fullmatch("[A-Za-z_0-9]+", token):

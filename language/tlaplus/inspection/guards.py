@@ -34,6 +34,7 @@ class ActionWalk:
         self._arguments: Arguments | None = None
         self.candidates: dict[Arguments, None] = {}
         self.obstacles: list[Obstacle] = []
+        self.printed: list[tuple[Arguments | None, Value]] = []
         self.sites: set[Site] = set()
         self.seen: set[Site] = set()
         self._passes(action, scope)
@@ -52,7 +53,10 @@ class ActionWalk:
                 return self._labelled(term, scope)
             case Builtin("/\\"):
                 return all(self._passes(conjunct, scope) for conjunct in term.arguments)
-            case _ if not parts.is_action(term):
+            case Builtin("Print" | "PrintT", (output, *result)):
+                self.printed.append((self._arguments, parts.value(output, scope)))
+                return all(self._passes(guard, scope) for guard in result)
+            case _ if not (parts.is_action(term) or is_statement(term)):
                 return self._guard(term, scope)
             case Builtin("\\/"):
                 return True in [self._disjunct(disjunct, scope) for disjunct in term.arguments]
@@ -80,8 +84,6 @@ class ActionWalk:
         return passes
 
     def _guard(self, term: Term, scope: Scope) -> bool:
-        if is_statement(term):
-            return True
         holds = self._parts.is_true(term, scope)
         if not isinstance(term, Literal):
             self._note(term, CoverPoint.REFUSES, happens=not holds)

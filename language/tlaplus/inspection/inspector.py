@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
@@ -14,12 +16,13 @@ from ..core.terms import Builtin, Term
 from ..core.values import State, Value
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..formulas.primitives import primitives_in
 from ..public import PublicForm, exact_state, exact_value
 from .conjuncts import Descent
 from .guards import ActionWalk, Obstacle
 from .reads import places_read
 from .scopes import PartEvaluator, Scope
-from .texts import quoted
+from .texts import quoted, text_at
 
 _MOST_GUARDS = 8
 
@@ -62,13 +65,24 @@ class ModuleInspector:
         match part:
             case Builtin("~", (inner,)) if inner.span == part.span:  # The author did not write it.
                 text = f"~({text})"
-        used = {name for term, _ in descent.reasons for name in self._parts.uses.of(term).names}
-        bound = tuple(
-            (name.text, self._shown(value))
-            for name, value in zip(descent.scope.names, descent.scope.values, strict=True)
-            if name in used
-        )
+        bound = tuple(self._named_values(descent))
         return FalseFormula(text, part.span, bound, tuple(self._reads(descent.reasons)))
+
+    def _named_values(self, descent: Descent) -> Iterator[tuple[str, Value]]:
+        """Yield the bound names and the parameters that the deciding formulas mention."""
+        scope = descent.scope
+        texts = " ".join(
+            text_at(term.span) for term, _ in [(descent.part, scope), *descent.reasons]
+        )
+        words = set(re.findall(r"\w+", texts))
+        for name, argument in scope.spelled:
+            if name.text not in words or name.arity:
+                continue
+            if argument is None:
+                yield name.text, self._shown(scope.values[scope.names.index(name)])
+            elif not self._parts.uses.of(argument).variables:  # Others are among the reads.
+                with contextlib.suppress(EvaluationError):
+                    yield name.text, self._shown(self._parts.value(argument, scope))
 
     def _shown(self, value: Value) -> Value:
         return for_reading(self._form.value(value))
@@ -127,6 +141,17 @@ class ModuleInspector:
         except EvaluationError:
             pass
         return None
+
+    def printed(self, state: State, label: Label) -> str:
+        """The values of the conjuncts of a step that are `Print` or `PrintT`, a line for each."""
+        action = self._actions[label.action]
+        if not any(use.name in ("Print", "PrintT") for use, _ in primitives_in([action.body])):
+            return ""
+        wanted = tuple(exact_value(value) for _, value in label.parameters)
+        outputs = self._walk(action.name, exact_state(state)).printed
+        return "\n".join(
+            repr(self._shown(value)) for own, value in outputs if own in (wanted, None)
+        )
 
     def variables_read(self, claim: str) -> frozenset[str]:
         """See `SourceInspector`."""

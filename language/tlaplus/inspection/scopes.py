@@ -16,13 +16,17 @@ from ..formulas.rewriting import copied, unfolded
 
 @dataclass(frozen=True)
 class Scope:
-    """A state or a step, with the local definitions and the bound names around a term."""
+    """A state or a step, with the local definitions and the bound names around a term.
+
+    `spelled` has the names that the text there can use, a parameter with its argument.
+    """
 
     state: State
     after: State | None = None
     lets: tuple[Let, ...] = ()
     names: tuple[Name, ...] = ()
     values: tuple[Value, ...] = ()
+    spelled: tuple[tuple[Name, Term | None], ...] = ()
 
 
 class PartEvaluator:
@@ -60,7 +64,9 @@ class PartEvaluator:
         if isinstance(term, Let):
             return term.body, replace(scope, lets=(*scope.lets, term))
         if isinstance(term, Call) and is_transparent(term):
-            return self.unfolded(term), scope
+            around = scope.spelled if term.definition.is_local else ()
+            own = zip(term.definition.parameters, term.arguments, strict=True)
+            return self.unfolded(term), replace(scope, spelled=(*around, *own))
         return None
 
     def arm(self, case: Case, scope: Scope) -> tuple[int, Term | None]:
@@ -81,7 +87,10 @@ class PartEvaluator:
             values = element if first.is_tuple else (element,)
             if type(values) is tuple and len(values) == len(first.names):
                 inner = replace(
-                    scope, names=scope.names + first.names, values=scope.values + values
+                    scope,
+                    names=scope.names + first.names,
+                    values=scope.values + values,
+                    spelled=(*scope.spelled, *((name, None) for name in first.names)),
                 )
                 yield from self.bindings(others, inner)
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Generic, TypeVar
 
@@ -10,11 +11,11 @@ from ....support.errors import UsageError
 from ...base.diagnostics import DiagnosticSink, SpecErrors
 from ...base.kinds import PropertyKind
 from ...inspection import MutantName, premise_name
-from ..core.specification import Claim, Fairness, Specification
-from ..core.terms import Call, Literal, Term
+from ..core.specification import Claim, ConfiguredModule, Fairness, Specification
+from ..core.terms import Call, Let, Literal, Term
 from ..core.uses import Level, UseTable
-from ..core.values import FALSE
-from ..formulas.refusals import refuse_effects
+from ..core.values import FALSE, ModelValue, Value
+from ..formulas.primitives import refuse_effects
 from ..formulas.rewriting import copied
 from .mistakes import Rewriter, mistakes_at, mistakes_in, written_terms
 from .premises import premise_of
@@ -65,7 +66,7 @@ class ModuleVariants(Generic[_Instance]):
     def with_witness(self, name: str, condition: str) -> _Instance:
         """See `SpecVariants`. A condition with primes is about a step."""
         try:
-            formula = self._own.module.term_of(condition)
+            formula = _typed_formula(self._own.module, condition)
             sink = DiagnosticSink()
             refuse_effects([formula], sink)
             sink.raise_if_any()
@@ -105,3 +106,27 @@ class ModuleVariants(Generic[_Instance]):
         return self._build(
             replace(self._own, fairness=self._fairness(Rewriter(unfair, self._uses)))
         )
+
+
+def _typed_formula(module: ConfiguredModule, text: str) -> Term:
+    """Resolve a text that may name model values, as traces do. Raises SpecErrors."""
+    defined = {**module.definitions, **module.constants}
+    literals = (each.body.value for each in defined.values() if isinstance(each.body, Literal))
+    names = {name for value in literals for name in _model_values(value)}
+    names &= set(re.findall(r"\w+", text))
+    names -= {*defined, *(variable.name for variable in module.variables)}
+    if not names:
+        return module.term_of(text)
+    formula = module.term_of(f"LET {' '.join(f'{name} == 0' for name in names)} IN\n{text}")
+    assert isinstance(formula, Let)
+    for definition in formula.definitions:
+        definition.body = Literal(ModelValue(definition.name), definition.span)
+    return formula
+
+
+def _model_values(value: Value) -> Iterator[str]:
+    if type(value) is ModelValue:
+        yield value.name
+    elif type(value) in (frozenset, tuple):
+        for element in value:
+            yield from _model_values(element)

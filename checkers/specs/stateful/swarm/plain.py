@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from .....language.base.kinds import PropertyKind
 from .....language.instance import Instance
@@ -30,6 +31,13 @@ from .phases import Phase, draw_phase
 
 _LONGER = 8  # than a compiled run, which goes on from an earlier one
 _SHRINKING_STEPS = 20_000
+
+
+class _Move(NamedTuple):
+    """A step of a run: its label, and its `rank` among the steps that have the same."""
+
+    label: Label
+    rank: int
 
 
 def swarm_under_cpython(
@@ -82,7 +90,7 @@ class _PlainRuns(CPythonStateSearch):
         self._progress = progress
         self._chance = random.Random(budget.seed)
         self._actions = list(machine.rules.actions.values())
-        self._taken: list[Label] = []
+        self._taken: list[MachineStep] = []
         self._omitted: dict[Omission, None] = {}
 
     def run(self) -> str:
@@ -154,7 +162,7 @@ class _PlainRuns(CPythonStateSearch):
         """Judge a step from the last state. Return True if the run can go on."""
         label, target = step
         last = len(self.states) - 1
-        self._taken.append(label)
+        self._taken.append(step)
         self.longest = max(self.longest, last + 2)
         if isinstance(target, Trap):
             self._fail(EvidenceRun("", "trap", PathToState(last), target, label))
@@ -163,7 +171,9 @@ class _PlainRuns(CPythonStateSearch):
         number = self._store(target, self._mapped(last, target, path), path)
         for claim in self._of_steps:
             self._judge(claim, [self.states[last], target], path)
-        return number != OUTSIDE and not self.failures
+        if number == OUTSIDE and not self.failures:
+            self._taken.pop()  # To end here would keep runs short wherever a bound is near.
+        return not self.failures
 
     def _fail(self, finding: EvidenceRun) -> None:
         if finding.trap and finding.path and self._budget.goes_past(finding.trap):
@@ -171,29 +181,38 @@ class _PlainRuns(CPythonStateSearch):
         else:
             super()._fail(self.detached(finding))
 
+    def _alike(self, state: MachineState, label: Label) -> list[MachineStep]:
+        return [step for step in self.machine.labelled(state, label) if step.label == label]
+
+    def _moves(self) -> tuple[_Move, ...]:
+        moves = []
+        for state, step in zip(self.states, self._taken, strict=False):
+            alike = self._alike(state, step.label)
+            moves.append(_Move(step.label, alike.index(step) if step in alike else 0))
+        return tuple(moves)
+
     def _shrink(self, start: MachineState) -> None:
         best = self.failures
         left = _SHRINKING_STEPS
 
-        def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
+        def tried(moves: tuple[_Move, ...]) -> tuple[_Move, ...] | None:
             nonlocal best, left
-            left -= len(labels)
+            left -= len(moves)
             if left < 0:
                 self._omitted[NOT_SHRUNK] = None
                 return None
             self.failures = {}
             self._begin(start)
-            for label in labels:
-                steps = self.machine.labelled(self.states[-1], label)
-                step = next((step for step in steps if step.label == label), None)
-                if step is not None and not self._take(step):
+            for label, rank in moves:
+                steps = self._alike(self.states[-1], label)
+                if steps and not self._take(steps[min(rank, len(steps) - 1)]):
                     break
             if self.failures.keys() != best.keys():
                 return None
             best = self.failures
-            return tuple(self._taken)
+            return self._moves()
 
         try:
-            shrink(tuple(self._taken), tried)
+            shrink(self._moves(), tried)
         finally:
             self.failures = best
