@@ -339,7 +339,11 @@ def _is_same(file: Path, other: Path) -> bool:
 
 def _require_file(path: Path) -> None:
     if not os.path.isfile(path):
-        others = [file.name for file in path.parent.glob("*") if file.suffix == path.suffix]
+        others = [
+            file.name
+            for file in path.parent.glob("*")
+            if file.suffix == path.suffix and file.is_file()
+        ]
         advice = suggestion(path.name, others) or "docs/from-tla.md says which files are read"
         raise UsageError(f"{path}: no such file\n  help: {advice}")
 

@@ -115,7 +115,7 @@ def command(
     ] = None,
     view: Annotated[
         bool,
-        typer.Option(" /--no-view", help="Ignore the VIEW of a TLA+ module.", show_default=False),
+        typer.Option("--view/--no-view", help="Use the VIEW of a TLA+ module."),
     ] = True,
     max_states: MaxStatesOption = None,
     max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
