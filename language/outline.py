@@ -60,6 +60,11 @@ def judges_start(claim: Property) -> bool:
     return isinstance(claim, UncompiledProperty) and claim.initially
 
 
+@dataclass(frozen=True)
+class FairnessFormula(Fairness):
+    """A fairness of an outline that names no actions. Only the semantics knows its steps."""
+
+
 def outline_of(
     semantics: CPythonSemantics, reason: str = "", errors: tuple[Diagnostic, ...] = ()
 ) -> SpecOutline:

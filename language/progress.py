@@ -7,10 +7,11 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
 
+from ..support.files import from_here
 from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, SpecIR
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted
-from .outline import UncompiledProperty
+from .outline import FairnessFormula, UncompiledProperty
 from .values.core import Value
 from .values.domains import values_of
 from .values.labels import Label
@@ -80,6 +81,9 @@ def is_budget(spec: SpecIR, claim: Property, action: Action | Label) -> bool:
 def fairness_text(fairness: Fairness) -> str:
     """A fairness in words, as in `weak fairness of restart_node, for each node`."""
     steps = (", " if fairness.per is None else " or ").join(fairness.actions)
+    if isinstance(fairness, FairnessFormula) or fairness.step is not None:
+        span = fairness.span
+        steps = f"the formula at {from_here(span.file)}:{span.line}" if span else "a formula"
     steps = steps or "steps that this instance switches off"
     text = f"{'strong' if fairness.strong else 'weak'} fairness of {steps}"
     if fairness.per is None:

@@ -14,7 +14,7 @@ from ..base.kinds import Kind
 from ..inspection import SpecVariants
 from ..instance import Instance
 from ..ir import nodes
-from ..outline import OBJECT, UNSEEN, SpecOutline, UncompiledProperty
+from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
 from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
 from .core.order import ValueOrder
 from .core.specification import ConfiguredModule, Specification
@@ -229,7 +229,7 @@ def _outline(semantics: ModuleSemantics) -> SpecOutline:
         for action in specification.actions
     )
     fairness = {
-        formula.name: nodes.Fairness(formula.name, formula.is_strong, (), (), formula.span)
+        formula.name: FairnessFormula(formula.name, formula.is_strong, (), (), formula.span)
         for formula in specification.fairness
     }
     claims = (

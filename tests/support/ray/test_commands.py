@@ -11,6 +11,7 @@ from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
+from quorate.tests.cli.tla_project import write_project
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.imports import forgetting
 from quorate.tests.support.ray.isolated import ROOT, on_two_nodes, private_folder
@@ -67,6 +68,20 @@ def test_ci_gives_the_same_verdicts_traces_and_places(absolute):
     assert [one["standing"] for one in document["implementations"]] == ["expected", "surprising"]
     assert len(traces) == 1
     assert "specs/lock.py" in places
+
+
+@pytest.mark.parametrize(
+    ("words", "status"),
+    [
+        ("ci --no-cache", 0),
+        *when_deep(("check Lock.tla --cfg Hasty.cfg --engine swarm --runs 20 --seeds 2", 1)),
+    ],
+)
+@on_two_nodes
+def test_workers_get_the_files_of_a_module(words, status):
+    with chdir(private_folder()):
+        write_project()
+        assert same_on_the_cluster(*words.split())[0] == status
 
 
 @on_two_nodes
