@@ -3,9 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Any
 
-from .values import TRUE, Boolean, ModelValue, Value, pairs_of
+from .values import TRUE, Boolean, ModelValue, Value
+
+
+@lru_cache(maxsize=64)
+def _index_keys(length: int) -> list[tuple[int, int]]:
+    return [(2, index) for index in range(1, length + 1)]
 
 
 class ValueOrder:
@@ -36,7 +42,9 @@ class ValueOrder:
             return 3, self.rank(value), value
         if kind is frozenset:
             return 4, len(value), sorted(map(self.key, value))
-        pairs = sorted((self.key(key), self.key(result)) for key, result in pairs_of(value))
+        if kind is tuple:
+            return 5, len(value), _index_keys(len(value)), list(map(self.key, value))
+        pairs = sorted(zip(map(self.key, value), map(self.key, value.values()), strict=True))
         return 5, len(pairs), [key for key, _ in pairs], [result for _, result in pairs]
 
     def sorted(self, values: Iterable[Value]) -> list[Value]:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import sys
-import threading
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from itertools import compress
+from operator import is_not, itemgetter
 from typing import Any
 
 from ..core import terms
@@ -13,27 +12,31 @@ from ..core.specification import ConfiguredModule
 from ..core.terms import Name, Term
 from ..core.values import State, Value
 from .errors import CallSite, EvaluationError
-from .explaining import MAX_FRAMES, explained
-from .generation.actions import written
+from .explaining import explained
 from .generation.program import Mode, Program, Unit
 from .generation.scopes import Operand, Phase
-from .runtime.failures import Failure
+from .generation.units import written
+from .recursion import on_large_stack
+from .runtime.failures import Failure, TooLarge
 from .runtime.functions import LazyFunction
 from .runtime.lazy import MAX_BUILT, LazySet, checked_size, whole
+from .runtime.memos import Memo, MemoPool
 
 Step = tuple[tuple[Value, ...], State]
 """The arguments of a step, and the state after it."""
 
 _FAILURES = (Failure, TypeError, LookupError, RecursionError)
-_STACK_BYTES = 256 * 2**20
+_MAX_SHARED_VALUES = 200_000
+_MAX_INITIAL_STATES = 5_000_000
 
 
 class Evaluator:
     """Makes functions of terms. They raise `EvaluationError` if a term has no value."""
 
-    def __init__(self, module: ConfiguredModule) -> None:
+    def __init__(self, module: ConfiguredModule, *, memoises: bool = True) -> None:
         self.module = module
-        self._program = Program(module, written)
+        self._program = Program(module, written, MemoPool(memoises))
+        self._values: dict[Value, Value] = {}
 
     def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:
         """The value of a closed term. A set or a function may have at most `limit` elements."""
@@ -63,19 +66,54 @@ class Evaluator:
         """The distinct states that satisfy a predicate."""
         program = self._program
         name = program.function(Unit(term, Mode.ACTION, Phase.INITIAL))
-        targets = self._guarded(lambda: self._targets(name, program.blank, ()), term)
-        states = list(dict.fromkeys(map(tuple, targets)))
-        for state in states:
+        states: dict[State, None] = {}
+
+        def add(target: Sequence[Value]) -> None:
+            state = tuple(target)
             if None in state:
                 raise self._incomplete(term, state, Phase.INITIAL)
-        return states
+            states[state] = None
+            if len(states) > _MAX_INITIAL_STATES:
+                raise TooLarge(f"there are more than {_MAX_INITIAL_STATES:,} initial states")
+
+        self._guarded(lambda: program.namespace[name](program.blank, program.blank, add), term)
+        return list(states)
 
     def steps(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., list[Step]]:
         """A function from a state, and a value for each of the names, to the steps of an action."""
+        computed = self._computed_steps(term, names)
+        relevant = self._guarded(lambda: self._program.facts.of(term), term).relevant
+        count = len(self.module.variables)
+        if not 0 < len(relevant) < count:
+            return computed
+        inputs = itemgetter(*relevant)
+        # The action keeps the other variables, so they come from the second of two joined states.
+        merged = itemgetter(*(it if it in relevant else count + it for it in range(count)))
+        memo = Memo(self._program.memos)
+
+        def steps(state: State, *values: Value) -> list[Step]:
+            if not memo.is_active:
+                return computed(state, *values)
+            key = (inputs(state), values) if values else inputs(state)
+            known = memo.results.get(key)
+            if known is None:
+                found = computed(state, *values)
+                memo.store(key, tuple(found), 1 + len(found))
+                return found
+            memo.hits += 1
+            if not known:
+                return []
+            return [(arguments, merged(after + state)) for arguments, after in known]
+
+        return steps
+
+    def _computed_steps(self, term: Term, names: Sequence[Name]) -> Callable[..., list[Step]]:
         name = self._function(term, names, Mode.ACTION)
         namespace = self._program.namespace
         blank = self._program.blank
         count = len(blank)
+        indices = range(count)
+        shared = self._values
 
         def steps(state: State, *values: Value) -> list[Step]:
             targets: list[Sequence[Value]] = []
@@ -83,13 +121,20 @@ class Evaluator:
                 namespace[name](state, blank, *values, targets.append)
             except _FAILURES as error:
                 targets = self._recovered(error, term, self._targets, name, state, values)
+            if len(shared) > _MAX_SHARED_VALUES:
+                shared.clear()
             found = []
             for target in targets:
-                arguments = target[count] if len(target) > count else ()
-                after = tuple(target[:count])
-                if None in after:
-                    raise self._incomplete(term, after, Phase.NEXT, arguments)
-                found.append((arguments, after))
+                after = list(target)
+                arguments = after[count] if len(after) > count else ()
+                del after[count:]
+                for index in compress(indices, map(is_not, after, state)):
+                    value = after[index]
+                    if value is None:
+                        raise self._incomplete(term, tuple(after), Phase.NEXT, arguments)
+                    # States that share their equal values are smaller, and compare faster.
+                    after[index] = shared.setdefault(value, value)
+                found.append((arguments, tuple(after)))
             return found
 
         return steps
@@ -145,20 +190,12 @@ class Evaluator:
         self, error: Exception, term: Term, evaluate: Callable[..., Any], *arguments: Any
     ) -> Any:
         """Explain a failure, or evaluate again on a larger stack if that is all it lacked."""
-        if not isinstance(error, RecursionError):
-            raise explained(error, self._program, term.span) from None
-        outcome = []
-
-        def again() -> None:
-            try:
-                outcome.append(evaluate(*arguments))
-            except Exception as deep_error:  # noqa: BLE001 - The caller raises it.
-                outcome.append(explained(deep_error, self._program, term.span))
-
-        _run_on_large_stack(again)
-        if isinstance(outcome[0], Exception):
-            raise outcome[0] from None
-        return outcome[0]
+        outcome: Any = error
+        if isinstance(error, RecursionError):
+            outcome = on_large_stack(lambda: evaluate(*arguments))
+        if isinstance(outcome, Exception):
+            raise explained(outcome, self._program, term.span) from None
+        return outcome
 
     def _incomplete(
         self, term: Term, state: State, phase: Phase, arguments: tuple[Value, ...] = ()
@@ -183,14 +220,3 @@ class Evaluator:
         parts = [term.definition.body] if isinstance(term, terms.Call) else terms.subterms(term)
         labelled = [part for part in parts if self._program.facts.of(part).has_label]
         return self._labelled_part(labelled[0]) if labelled else term
-
-
-def _run_on_large_stack(function: Callable[[], None]) -> None:
-    """Call a function in a thread, since the size of the present stack cannot be changed."""
-    with ExitStack() as restore:
-        restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-        sys.setrecursionlimit(MAX_FRAMES)
-        restore.callback(threading.stack_size, threading.stack_size(_STACK_BYTES))
-        thread = threading.Thread(target=function, daemon=True)
-        thread.start()
-        thread.join()

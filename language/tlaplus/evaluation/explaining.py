@@ -11,9 +11,6 @@ from .errors import CallSite, EvaluationError
 from .generation.program import Program
 from .runtime.failures import FailedAssertion, Failure, TooLarge
 
-MAX_FRAMES = 100_000
-"""The most nested Python calls. A level of recursion in a module takes one to five."""
-
 
 def explained(error: Exception, program: Program, start: SourceSpan) -> Exception:
     """The `EvaluationError` for an exception of generated code, or the exception if it is a bug."""
@@ -23,7 +20,7 @@ def explained(error: Exception, program: Program, start: SourceSpan) -> Exceptio
         if frame.f_globals is program.namespace and frame.f_code.co_name in program.lines
     ]
     if isinstance(error, RecursionError):
-        error = TooLarge(f"the recursion does not end within {MAX_FRAMES:,} nested evaluations")
+        error = TooLarge("the recursion is too deep, and may never end")
     elif stack and not isinstance(error, Failure):
         frame, line = stack[-1]
         try:

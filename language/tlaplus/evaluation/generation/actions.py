@@ -15,32 +15,11 @@ from ...core.terms import Binder, Term
 from ...core.values import TRUE
 from ..runtime.lazy import Lazy
 from .expressions import NO_ARM, ExpressionWriter, built, expanded, later_arms
-from .program import Line, Mode, Program, Unit
+from .program import Mode
 from .scopes import Operand, Phase, Scope
 from .writer import listing
 
 _BRANCHING = frozenset({"\\/", "=>", "[]_", "<<>>_", r"\cdot"})
-
-
-def written(program: Program, name: str, unit: Unit) -> list[Line]:
-    """The lines of a unit's function."""
-    term = unit.term
-    writer = ActionWriter(program, term)
-    scope = Scope(dict(unit.captured), unit.phase)
-    parameters = listing([scope.state, scope.after, *unit.parameters])
-    if unit.mode is Mode.ACTION:
-        with writer.block(f"def {name}({parameters}emit)", term):
-            writer.action(term, scope, "emit")
-    elif unit.mode is Mode.THUNK:
-        with writer.block(f"def {name}(thunk)", term):
-            writer.line(f"_, _, {parameters} = thunk", term)
-            result = writer.lazy(term, scope).code
-            writer.line(f"thunk[0] = {result}", term)
-            writer.line(f"return {result}", term)
-    else:
-        with writer.block(f"def {name}({parameters})", term):
-            writer.line(f"return {writer.operand(term, scope, unit.mode).code}", term)
-    return writer.lines
 
 
 def _target(scope: Scope) -> str:
@@ -160,6 +139,8 @@ class ActionWriter(ExpressionWriter):
         match term:
             case terms.Builtin(r"\in" | r"\subseteq", (left, _)):
                 return self._assigned(left, scope) is not None
+            case terms.Builtin("apply", (function, _)):
+                return self._indexed_action(function, scope) is not None
             case terms.Builtin(name):
                 return name in _BRANCHING
             case terms.Binding(binder):
@@ -173,7 +154,7 @@ class ActionWriter(ExpressionWriter):
             case terms.Call() | terms.Reference() | terms.Let():
                 body, inner = self.entered(term, scope, is_action=True)
                 with self.within(term):
-                    if self._is_inlined(term):
+                    if not isinstance(term, terms.Call) or self.is_small(body):
                         self.action(body, inner, emit)
                     else:
                         self.line(self.call(body, inner, Mode.ACTION, emit), term)
@@ -200,6 +181,8 @@ class ActionWriter(ExpressionWriter):
                 self._choice(left, values, scope, emit)
             case terms.Builtin(r"\subseteq", (left, values)):
                 self._choice(left, built("SUBSET", values, values), scope, emit)
+            case terms.Builtin("apply", (function, key)):
+                self._applied(function, key, scope, emit)
             case _ if self.facts(term).has_label:
                 self._junction(term, scope, emit)
             case _:
@@ -209,10 +192,21 @@ class ActionWriter(ExpressionWriter):
                 holds = self.call(term, scope, Mode.TEST)
                 self.line(f"elif {holds}: {emit}({_target(scope)})", term)
 
-    def _is_inlined(self, term: Term) -> bool:
-        if not isinstance(term, terms.Call):
-            return True
-        return self.is_small(term.definition.body)
+    def _indexed_action(self, term: Term, scope: Scope) -> tuple[terms.Binding, Scope] | None:
+        """The function behind a term, if its results are actions."""
+        term, scope = self.resolved(term, scope)
+        if isinstance(term, terms.Binding) and term.binder is Binder.FUNCTION:
+            return (term, scope) if self.facts(term.body).has_prime else None
+        return None
+
+    def _applied(self, function: Term, key: Term, scope: Scope, emit: str) -> None:
+        found = self._indexed_action(function, scope)
+        assert found is not None
+        binding, inner = found
+        item = self.value(key, scope)
+        self.line(f"{self.lazy(binding, inner).code}.check({item})", key)
+        inner = self.with_element(binding, inner, item)
+        self.line(self.call(binding.body, inner, Mode.ACTION, emit), function)
 
     def _junction(self, term: Term, scope: Scope, emit: str) -> None:
         match term:

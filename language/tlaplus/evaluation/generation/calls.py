@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import reduce
 
 from ...core import terms
 from ...core.terms import Name, Term
-from .facts import Symbol
+from .facts import Facts, Symbol
 from .program import Mode
-from .scopes import Closure, Meaning, Operand, Phase, Scope, Thunk
+from .scopes import Closure, Meaning, Operand, Phase, Scope, Thunk, values_of_names
 from .writer import Writer, listing
 
 _MAX_INLINED_SIZE = 24
@@ -34,6 +35,20 @@ class CallWriter(Writer):
         if scope.phase is Phase.INITIAL:
             return self.reads_state(term, scope)
         return any(self.facts(part).has_prime for part in self.closures(term, scope))
+
+    def inputs(self, term: Term, scope: Scope, mode: Mode) -> frozenset[str]:
+        """Code for all that a term's result depends on. It is empty if a memo is of no use."""
+        facts = reduce(Facts.joined, map(self.facts, self.closures(term, scope)))
+        is_settled = scope.phase is Phase.CURRENT and not facts.has_prime
+        if not facts.has_loop or (mode is Mode.LAZY and not is_settled):
+            return frozenset()
+        arguments = list(values_of_names(self.captured(term, scope)))
+        if any(isinstance(argument, Thunk) for argument in arguments):
+            return frozenset()
+        states = [scope.state, scope.after] if facts.has_prime else [scope.state]
+        variables = facts.relevant if is_settled else facts.variables
+        slots = {f"{state}[{index}]" for state in states for index in variables}
+        return frozenset(slots | {argument.code for argument in arguments})
 
     def entered(
         self, term: terms.Call | terms.Reference | terms.Let, scope: Scope, is_action: bool = False

@@ -10,7 +10,7 @@ from ...core.terms import Binder, Name, Term
 from ...core.values import Boolean, ModelValue
 from ..runtime.lazy import Lazy
 from .calls import CallWriter
-from .facts import is_recursive_function
+from .facts import LOOPS, is_recursive_function
 from .program import Mode, Program
 from .scopes import Operand, Phase, Scope, Thunk
 from .writer import listing
@@ -41,6 +41,7 @@ class ExpressionWriter(CallWriter):
     def __init__(self, program: Program, root: Term) -> None:
         super().__init__(program)
         self._root = root
+        self.root_inputs: frozenset[str] = frozenset()
 
     def value(self, term: Term, scope: Scope) -> str:
         """Write code for a term's value."""
@@ -72,7 +73,7 @@ class ExpressionWriter(CallWriter):
     def _computed(self, term: Term, scope: Scope, mode: Mode) -> Operand:
         if known := self._known(term, scope):
             return known
-        if self.is_deep:
+        if self.is_deep or self._deserves_memo(term, scope, mode):
             return self._called(term, scope, mode)
         match term:
             case terms.Variable():
@@ -92,6 +93,18 @@ class ExpressionWriter(CallWriter):
             case terms.Labelled():
                 return self.operand(term.body, scope, mode)
         return self._refused("an operator is no value", term)
+
+    def _deserves_memo(self, term: Term, scope: Scope, mode: Mode) -> bool:
+        """Whether a loop repeats its result more often than the function around it does."""
+        is_loop = isinstance(term, terms.Binding) or (
+            isinstance(term, terms.Builtin) and term.name in LOOPS
+        )
+        if not is_loop or not self.reads_state(term, scope):
+            return False
+        inputs = self.inputs(term, scope, mode)
+        if not self.root_inputs:
+            return bool(inputs)
+        return bool(inputs) and term is not self._root and not self.root_inputs <= inputs
 
     def _known(self, term: Term, scope: Scope) -> Operand | None:
         """The value of a term that is a constant, or that the scope holds."""
@@ -231,7 +244,9 @@ class ExpressionWriter(CallWriter):
         ]
         items = [self.fresh() for _ in sources]
         element = items[0] if len(items) == 1 else f"({listing(items)})"
-        source = sources[0] if len(items) == 1 else f"product({listing(sources)})"
+        source = sources[0] if len(items) == 1 else self.store(f"rows({listing(sources)})", term)
+        if term.binder is Binder.FUNCTION:
+            self.line(f"if type({source}) is not tuple: {source} = buildable({source})", term)
         with self.loop(element, source, term):
             for bound, item in zip(term.bounds, items, strict=True):
                 codes = [item]
@@ -243,18 +258,21 @@ class ExpressionWriter(CallWriter):
 
     def _for_element(self, term: terms.Binding, scope: Scope, mode: Mode) -> str:
         """A `lambda` that evaluates the body for one element of the domain."""
+        return self.callback(term.body, self.with_element(term, scope, "item"), mode, "item")
+
+    def with_element(self, term: terms.Binding, scope: Scope, element: str) -> Scope:
+        """The scope in which to call the body for one element of the domain."""
         names: list[Name] = []
         codes = []
         for position, bound in enumerate(term.bounds):
-            item = "item" if len(term.bounds) == 1 else f"item[{position}]"
+            item = element if len(term.bounds) == 1 else f"{element}[{position}]"
             names.extend(bound.names)
             if bound.is_tuple:
                 count = len(bound.names)
                 codes.extend([f"components({item}, {count})[{index}]" for index in range(count)])
             else:
                 codes.append(item)
-        inner = scope.extended(dict(zip(names, map(Operand, codes), strict=True)))
-        return self.callback(term.body, inner, mode, "item")
+        return scope.extended(dict(zip(names, map(Operand, codes), strict=True)))
 
     def _binding(self, term: terms.Binding, scope: Scope, mode: Mode) -> Operand:
         match term.binder:

@@ -14,8 +14,10 @@ Symbol = Name | Definition
 LARGE = 1000
 """The size at which counting stops. A recursive definition has it."""
 
+LOOPS = frozenset({"ENABLED", "FoldLeft", "SelectSeq", "UNION"})
 _SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
-_PRIMING = frozenset({"'", "UNCHANGED", "[]_", "<<>>_", r"\cdot"})
+_SUBSCRIPTED = frozenset({"UNCHANGED", "[]_", "<<>>_"})
+_PRIMING = _SUBSCRIPTED | {"'", r"\cdot"}
 _INFINITE = frozenset({"Nat", "Int", "STRING", "Seq"})
 
 
@@ -23,13 +25,15 @@ class Facts(NamedTuple):
     """The facts about a term and all the definitions that it calls.
 
     Of the `free` symbols, the `strict` ones are needed by every evaluation. The `shifted` ones may
-    be evaluated in another state, under a prime or `ENABLED`.
+    be evaluated in another state, under a prime or `ENABLED`. Of the `variables`, the `relevant`
+    ones occur elsewhere than in a list of variables that is `UNCHANGED` or a subscript.
     """
 
     free: frozenset[Symbol] = frozenset()
     strict: frozenset[Symbol] = frozenset()
     shifted: frozenset[Symbol] = frozenset()
     variables: frozenset[int] = frozenset()
+    relevant: frozenset[int] = frozenset()
     has_prime: bool = False
     has_label: bool = False
     has_loop: bool = False
@@ -43,6 +47,7 @@ class Facts(NamedTuple):
             self.strict | other.strict,
             self.shifted | other.shifted,
             self.variables | other.variables,
+            self.relevant | other.relevant,
             self.has_prime or other.has_prime,
             self.has_label or other.has_label,
             self.has_loop or other.has_loop,
@@ -73,6 +78,15 @@ def is_recursive_function(definition: Definition) -> bool:
     body = definition.body
     is_function = isinstance(body, terms.Binding) and body.binder is Binder.FUNCTION
     return is_function and definition.is_recursive
+
+
+def _lists_variables(term: Term) -> bool:
+    match term:
+        case terms.Builtin("tuple", parts):
+            return all(map(_lists_variables, parts))
+        case terms.Call(definition, ()) if not definition.is_recursive:
+            return _lists_variables(definition.body)
+    return isinstance(term, terms.Variable)
 
 
 class FactTable:
@@ -126,7 +140,8 @@ class FactTable:
             case terms.Builtin():
                 return self._of_builtin(term, facts)
             case terms.Variable():
-                return Facts(variables=frozenset({term.index}))
+                itself = frozenset({term.index})
+                return Facts(variables=itself, relevant=itself)
             case terms.Reference():
                 return facts._replace(free=facts.free | {term.name}, strict=frozenset({term.name}))
             case terms.Call():
@@ -154,6 +169,11 @@ class FactTable:
     def _of_builtin(self, term: terms.Builtin, facts: Facts) -> Facts:
         if term.name in _SHORT_CIRCUITS:
             return facts._replace(strict=self._strict(term.arguments[:1]))
+        if term.name in LOOPS:
+            facts = facts._replace(has_loop=True)
+        if term.name in _SUBSCRIPTED and _lists_variables(term.arguments[-1]):
+            action = _LEAF if term.name == "UNCHANGED" else self._of(term.arguments[0])
+            facts = facts._replace(relevant=action.relevant)
         if term.name in _PRIMING or term.name == "ENABLED":
             has_prime = term.name in _PRIMING
             return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)

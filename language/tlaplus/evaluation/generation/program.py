@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Callable
 from enum import Enum, auto
 from typing import Any, NamedTuple
@@ -14,6 +13,7 @@ from ...core.terms import Term
 from ...core.values import FALSE, TRUE, Function, Value, function_of
 from ..runtime import comparing, functions, lazy, sets, steps
 from ..runtime.failures import Failure
+from ..runtime.memos import MemoPool
 from ..runtime.primitives import primitives, truth
 from .facts import FactTable
 from .scopes import Captured, Phase
@@ -63,6 +63,7 @@ _RUNTIME = {
     "SCALARS": comparing.SCALARS,
     "TRUE": TRUE,
     "argument_of_step": steps.argument_of_step,
+    "buildable": lazy.buildable,
     "components": functions.components,
     "equal": comparing.equal,
     "filtered": sets.filtered,
@@ -70,8 +71,8 @@ _RUNTIME = {
     "is_satisfiable": steps.is_satisfiable,
     "lookup": functions.lookup,
     "member": lazy.member,
-    "product": itertools.product,
     "records": sets.records,
+    "rows": lazy.rows,
     "sequence": functions.sequence,
     "set_of": comparing.set_of,
     "stop": steps.stop,
@@ -87,10 +88,14 @@ class Program:
     """The functions and constants of a module, which share one `namespace`."""
 
     def __init__(
-        self, module: ConfiguredModule, write: Callable[[Program, str, Unit], list[Line]]
+        self,
+        module: ConfiguredModule,
+        write: Callable[[Program, str, Unit], list[Line]],
+        memos: MemoPool,
     ) -> None:
         enumerator = lazy.Enumerator(module.order)
         self.order = module.order
+        self.memos = memos
         self.facts = FactTable()
         self.primitives = primitives(module.order, enumerator.ordered)
         self.blank = (None,) * len(module.variables)

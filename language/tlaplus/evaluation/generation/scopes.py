@@ -7,7 +7,7 @@ else a `Closure`.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -78,6 +78,15 @@ def _only_names(captured: Captured) -> Captured:
         for symbol, it in captured
         if isinstance(symbol, Name)
     )
+
+
+def values_of_names(captured: Captured) -> Iterator[Operand | Thunk]:
+    """The values of all names, also within closures. Those of definitions follow from them."""
+    for symbol, meaning in captured:
+        if isinstance(meaning, Closure):
+            yield from values_of_names(meaning.captured)
+        elif isinstance(symbol, Name):
+            yield meaning
 
 
 def renamed(captured: Captured, rename: Callable[[str], str]) -> Captured:

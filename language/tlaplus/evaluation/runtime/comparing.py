@@ -7,12 +7,14 @@ checks here fail if every order would, and usually look at just one pair of valu
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
+from functools import lru_cache
 
 from ...core.values import Boolean, Function, ModelValue, Value
 from .failures import Failure
 
 SCALARS = frozenset({int, str, Boolean, ModelValue})
 _FUNCTIONS = (tuple, Function)
+_MIXED = "cannot compare the elements of {} with each other"
 
 
 def are_incomparable(left: Value, right: Value) -> bool:
@@ -70,23 +72,32 @@ def equal(left: Value, right: Value) -> bool:
     return False
 
 
+@lru_cache(maxsize=4096)
+def _is_comparable_pair(left: Value, right: Value) -> bool:
+    return ModelValue not in (type(left), type(right)) and not are_incomparable(left, right)
+
+
 def check_elements(left: frozenset[Value], right: frozenset[Value]) -> None:
     """Fail if two sets hold different kinds of values."""
+    if not left or not right or _is_comparable_pair(next(iter(left)), next(iter(right))):
+        return
     if all_incomparable(left, right):
         raise Failure("cannot compare the elements of {} with those of {}", left, right)
+
+
+def check_kinds(values: frozenset[Value]) -> None:
+    """Fail if the elements of a set are of different kinds."""
+    kinds = set(map(type, values))
+    kinds.discard(ModelValue)
+    if len(kinds) > 1 and not kinds.issubset(_FUNCTIONS):
+        raise Failure(_MIXED, values)
 
 
 def set_of(items: Sequence[Value]) -> frozenset[Value]:
     """The set of some values, which must be comparable."""
     result = frozenset(items)
-    if len(result) < 2:
-        return result
-    kinds = set(map(type, result))
-    if len(kinds) > 1:
-        first, *others = (item for item in items if type(item) is not ModelValue)
-        is_mixed = any(type(it) is not type(first) and are_incomparable(first, it) for it in others)
-    else:
-        is_mixed = not kinds <= SCALARS and all_incomparable(items[:1], items[1:])
-    if is_mixed:
-        raise Failure("cannot compare the elements of {} with each other", result)
+    if len(result) > 1:
+        check_kinds(result)
+        if type(items[0]) not in SCALARS and all_incomparable(items[:1], items[1:]):
+            raise Failure(_MIXED, result)
     return result

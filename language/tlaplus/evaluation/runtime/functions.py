@@ -25,12 +25,16 @@ class LazyFunction(Lazy):
     def __repr__(self) -> str:
         return "a function"
 
+    def check(self, key: Value) -> None:
+        """Fail if an argument is outside the domain."""
+        if not member(key, self.domain):
+            raise Failure("{} is not in the function's domain, which is {}", key, self.domain)
+
     def at(self, key: Value) -> Value:
         """The result for an argument."""
         result = self._results.get(key)
         if result is None:
-            if not member(key, self.domain):
-                raise Failure("{} is not in the function's domain, which is {}", key, self.domain)
+            self.check(key)
             result = self._results[key] = self.compute(key)
         return result
 
@@ -85,7 +89,7 @@ def updated(function: Value, key: Value, result: Value) -> Value:
 def domain_of(function: Value) -> Value:
     """`DOMAIN function`."""
     if type(function) is Function:
-        return frozenset(function)
+        return frozenset({**function})  # The hashes of a plain dict are not computed again.
     if type(function) is tuple:
         return indices(len(function))
     if type(function) is LazyFunction:

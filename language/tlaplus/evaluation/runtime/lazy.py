@@ -6,18 +6,20 @@ A lazy value may be an argument or a result of an operator. It is never part of 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice, product
 from typing import Any
 
 from ...core.order import ValueOrder
 from ...core.values import ModelValue, Value
-from .comparing import all_incomparable, check_elements
+from .comparing import SCALARS, all_incomparable, check_elements
 from .failures import Failure, TooLarge, expected
 
 MAX_BUILT = 1_000_000
 """The most elements of a set that is built as a value. This is TLC's default too."""
 MAX_ENUMERATED = 20_000_000
 """The most elements that a bound variable ranges over."""
+_MAX_TRIED = 10_000
 _MAX_REMEMBERED = 50_000
 
 Elements = Callable[[Value], Iterable[Value]]
@@ -35,13 +37,12 @@ class Lazy:
 class LazySet(Lazy):
     """A set that is known by its construction from `parts`."""
 
-    is_sorted = True
-    """Whether `elements` keeps the order of values, if the enumeration of the parts does."""
     description = "this set"
 
     def __init__(self, *parts: Value) -> None:
         self.parts = [checked_set(part) for part in parts]
         self.known_members: set[Value] = set()
+        self.known_size: float | None = None
         self.listed: tuple[Value, ...] | None = None
         self._whole: frozenset[Value] | None = None
 
@@ -57,22 +58,26 @@ class LazySet(Lazy):
         return math.inf
 
     def elements(self, of: Elements) -> Iterable[Value]:
-        """The elements, given that there are some, and finitely many."""
+        """The elements, in order if `of` is. There must be some, and finitely many."""
         raise NotImplementedError
 
     def is_finite(self) -> bool:
         """`IsFiniteSet`."""
         return self.size() < math.inf or all(map(is_finite, self.parts))
 
-    def at_most(self, limit: int, of: Elements) -> Iterable[Value]:
-        """The elements, or a failure if there are too many."""
-        return self.elements(of) if checked_size(self, limit) else ()
+    def effort(self) -> float:
+        """The number of candidates that `elements` goes through."""
+        return size_of(self)
 
     def whole(self) -> frozenset[Value]:
         """The set of all elements."""
         if self._whole is None:
-            self._whole = frozenset(self.at_most(MAX_BUILT, whole))
+            self._whole = self.collected()
         return self._whole
+
+    def collected(self) -> frozenset[Value]:
+        """Compute the result of `whole`."""
+        return frozenset(self.elements(whole) if checked_size(self, MAX_BUILT) else ())
 
     def foreign(self, value: Value) -> bool:
         """The result of `has` for a value of another kind than the elements."""
@@ -95,7 +100,12 @@ def checked_set(value: Value) -> Value:
 
 def size_of(values: Value) -> float:
     """The number of elements of a set."""
-    return values.size() if isinstance(values, LazySet) else len(checked_set(values))
+    if type(values) is frozenset:
+        return len(values)
+    size: float | None = checked_set(values).known_size
+    if size is None:
+        size = values.known_size = values.size()
+    return size
 
 
 def checked_size(values: Value, limit: int) -> int:
@@ -104,7 +114,8 @@ def checked_size(values: Value, limit: int) -> int:
     if size == math.inf:
         raise Failure("cannot enumerate {}, since that needs infinitely many values", values)
     if size > limit:
-        raise TooLarge(f"cannot enumerate {{}}: it has more than {limit:,} elements", values)
+        name = values.description if isinstance(values, LazySet) else "this set"
+        raise TooLarge(f"cannot enumerate {name}: it has more than {limit:,} elements")
     return int(size)
 
 
@@ -118,7 +129,10 @@ def member(value: Value, values: Value) -> bool:
     if type(values) is frozenset:
         if value in values:
             return True
-        if type(value) is not ModelValue and all_incomparable((value,), values):
+        kind = type(value)
+        if kind in SCALARS and (kind is ModelValue or kind is type(next(iter(values), value))):
+            return False
+        if all_incomparable((value,), values):
             raise Failure("cannot compare {} with the elements of {}", value, values)
         return False
     if not isinstance(values, LazySet):
@@ -181,13 +195,38 @@ class Enumerator:
 
     def _of_lazy(self, values: LazySet) -> Iterable[Value]:
         if values.listed is None:
-            if not values.is_sorted:
-                return self.ordered(values.whole())
-            elements = values.at_most(MAX_ENUMERATED, self.ordered)
-            if values.size() > _MAX_REMEMBERED:
+            effort = values.effort()
+            if effort == math.inf:
+                checked_size(values, MAX_ENUMERATED)
+            elements = values.elements(self.ordered) if effort else ()
+            if effort > MAX_ENUMERATED:
+                return _beginning(elements, values.description)
+            if effort > _MAX_REMEMBERED:
                 return elements
             values.listed = tuple(elements)
         return values.listed
+
+
+def rows(*columns: Iterable[Value]) -> Iterable[tuple[Value, ...]]:
+    """The combinations of values for several bound variables."""
+    listed = list(map(tuple, columns))
+    if math.prod(map(len, listed)) > MAX_ENUMERATED:
+        return _beginning(product(*listed), "the product of these sets")
+    return product(*listed)
+
+
+def _beginning(elements: Iterable[Value], description: str) -> Iterator[Value]:
+    """The first elements of a set that is too large. They may already decide a search in it."""
+    yield from islice(elements, _MAX_TRIED)
+    raise TooLarge(f"cannot enumerate {description}: it has more than {MAX_ENUMERATED:,} elements")
+
+
+def buildable(elements: Iterable[Value]) -> tuple[Value, ...]:
+    """The elements of a set or a domain that is about to be built."""
+    listed = tuple(islice(elements, MAX_BUILT + 1))
+    if len(listed) > MAX_BUILT:
+        raise TooLarge(f"cannot build a value of more than {MAX_BUILT:,} elements")
+    return listed
 
 
 class _SortKeys(dict[Value, Any]):

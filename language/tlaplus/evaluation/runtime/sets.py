@@ -5,16 +5,17 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from functools import lru_cache
-from itertools import chain, combinations, islice, product
+from itertools import combinations, product
 
-from ...core.values import Function, ModelValue, Value, function_of
-from .comparing import check_elements, equal, set_of
+from ...core.values import Function, Value, function_of
+from .comparing import check_elements, check_kinds, equal
 from .failures import Failure, expected
 from .lazy import (
     MAX_BUILT,
     Elements,
     LazySet,
     all_members,
+    buildable,
     checked_set,
     checked_size,
     includes,
@@ -157,7 +158,6 @@ class _Records(_Tuples):
 
 class _Union(LazySet):
     description = "a union of sets"
-    is_sorted = False
 
     def has(self, value: Value) -> bool:
         return any(member(value, part) for part in self.parts)
@@ -168,15 +168,16 @@ class _Union(LazySet):
     def is_finite(self) -> bool:
         return all(map(is_finite, self.parts))
 
-    def at_most(self, limit: int, of: Elements) -> Iterable[Value]:
+    def elements(self, of: Elements) -> Iterable[Value]:
+        return of(self.whole())
+
+    def collected(self) -> frozenset[Value]:
         for part in self.parts:
-            checked_size(part, limit)
-        return union_of_all([whole(part) for part in self.parts])  # type: ignore[no-any-return]
+            checked_size(part, MAX_BUILT)
+        return frozenset(union_of_all(map(whole, self.parts)))
 
 
 class _Filtered(LazySet):
-    is_sorted = False
-
     def __init__(self, base: Value, test: Callable[[Value], bool], ordered: Elements) -> None:
         super().__init__(base)
         self.description = f"a subset of {base}"
@@ -187,17 +188,21 @@ class _Filtered(LazySet):
         return member(value, self.parts[0]) and self._test(value)
 
     def size(self) -> float:
-        return math.inf if size_of(self.parts[0]) == math.inf else len(self.whole())
+        return math.inf if self.effort() == math.inf else len(self.whole())
 
     def is_finite(self) -> bool:
         if not is_finite(self.parts[0]):
             raise Failure("cannot decide whether {} is finite", self)
         return True
 
-    def at_most(self, limit: int, of: Elements) -> Iterable[Value]:
-        kept = frozenset(islice(filter(self._test, self._ordered(self.parts[0])), limit + 1))
-        checked_size(kept, limit)
-        return kept
+    def effort(self) -> float:
+        return float(self.parts[0].effort())
+
+    def elements(self, of: Elements) -> Iterable[Value]:
+        return filter(self._test, of(self.parts[0]))
+
+    def collected(self) -> frozenset[Value]:
+        return frozenset(buildable(self.elements(self._ordered)))
 
 
 class _Difference(_Filtered):
@@ -246,8 +251,10 @@ def indices(length: int) -> frozenset[int]:
 
 def union(left: Value, right: Value) -> Value:
     r"""`left \cup right`."""
-    if type(left) is not frozenset or type(right) is not frozenset:
+    if type(right) is not frozenset:
         return _Union(left, right)
+    if type(left) is not frozenset:
+        return _Union(right, left)  # TLC also looks into the enumerated set first.
     if right <= left:
         return left
     check_elements(right, left)
@@ -261,8 +268,7 @@ def union_of_all(parts: Iterable[Value]) -> Value:
         return _Union(*parts)
     result = frozenset().union(*parts)
     checked_size(result, MAX_BUILT)
-    if len(set(map(type, result)) - {ModelValue, tuple}) > 1:
-        return set_of(tuple(chain(*parts)))
+    check_kinds(result)
     return result
 
 

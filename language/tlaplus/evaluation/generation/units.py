@@ -1,0 +1,46 @@
+"""Writes whole functions."""
+
+from __future__ import annotations
+
+from ..runtime.memos import Memo
+from .actions import ActionWriter
+from .program import Line, Mode, Program, Unit
+from .scopes import Scope
+from .writer import listing
+
+
+def written(program: Program, name: str, unit: Unit) -> list[Line]:
+    """The lines of a unit's function."""
+    term = unit.term
+    writer = ActionWriter(program, term)
+    scope = Scope(dict(unit.captured), unit.phase)
+    parameters = listing([scope.state, scope.after, *unit.parameters])
+    if unit.mode is Mode.ACTION:
+        with writer.block(f"def {name}({parameters}emit)", term):
+            writer.action(term, scope, "emit")
+    elif unit.mode is Mode.THUNK:
+        with writer.block(f"def {name}(thunk)", term):
+            writer.line(f"_, _, {parameters} = thunk", term)
+            result = writer.lazy(term, scope).code
+            writer.line(f"thunk[0] = {result}", term)
+            writer.line(f"return {result}", term)
+    else:
+        with writer.block(f"def {name}({parameters})", term):
+            writer.line(f"return {_result(writer, unit, scope)}", term)
+    return writer.lines
+
+
+def _result(writer: ActionWriter, unit: Unit, scope: Scope) -> str:
+    """Write code that computes a unit's result, unless it is remembered."""
+    term = unit.term
+    inputs = writer.root_inputs = writer.inputs(term, scope, unit.mode)
+    if not inputs:
+        return writer.operand(term, scope, unit.mode).code
+    memo = writer.program.named(Memo(writer.program.memos))
+    with writer.block(f"if {memo}.is_active", term):
+        key = writer.store(", ".join(sorted(inputs)), term)
+        known = writer.store(f"{memo}.results.get({key})", term)
+        writer.line(f"if {known} is not None: {memo}.hits += 1; return {known}", term)
+    result = writer.operand(term, scope, unit.mode).code
+    writer.line(f"if {memo}.is_active: {memo}.store({key}, {result})", term)
+    return result

@@ -1,0 +1,51 @@
+"""Gives deep recursions the stack that they need, and ends those that are endless."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import ExitStack
+from typing import Any
+
+from ....support.system import resident_memory
+
+_FRAME_LIMITS = (4_000, 8_000, 16_000, 32_000, 64_000, 128_000)
+"""A level of recursion in a module takes one to five Python frames."""
+_STACK_BYTES = 256 * 2**20
+_MAX_GROWTH_BYTES = 200 * 2**20
+
+
+def on_large_stack(function: Callable[[], Any]) -> Any:
+    """The result of a function that has no effects, or the exception that it raises.
+
+    The limit of frames rises in steps. An endless recursion whose argument grows would fill the
+    memory long before it reaches the last one.
+    """
+    most_memory = resident_memory() + _MAX_GROWTH_BYTES
+    for frames in _FRAME_LIMITS[:-1]:
+        outcome = _in_thread(function, frames)
+        if not isinstance(outcome, RecursionError) or resident_memory() > most_memory:
+            return outcome
+        del outcome  # Its traceback keeps all frames.
+    return _in_thread(function, _FRAME_LIMITS[-1])
+
+
+def _in_thread(function: Callable[[], Any], frames: int) -> Any:
+    """Call a function in a new thread, since the present stack cannot be enlarged."""
+    outcomes = []
+
+    def run() -> None:
+        try:
+            outcomes.append(function())
+        except Exception as error:  # noqa: BLE001 - It is the outcome.
+            outcomes.append(error)
+
+    with ExitStack() as restore:
+        restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(max(frames, sys.getrecursionlimit()))
+        restore.callback(threading.stack_size, threading.stack_size(_STACK_BYTES))
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        thread.join()
+    return outcomes.pop()
