@@ -10,7 +10,8 @@ from ....language.machine import MachineState
 from ..cpython.check import DEEPEST
 from ..cpython.search import CPythonStateSearch
 
-_LEAST_SECONDS = 0.1
+_LEAST_SECONDS = 0.2
+_STILL_TO_COME = 4  # times the states so far, while levels grow: they must peak, and shrink again
 _SAMPLE = 1000  # states for the translation
 
 
@@ -44,8 +45,7 @@ class Pilot:
         found = len(search.states)
         waiting = found - search.expanded
         if search.levels and waiting > search.levels[-1]:
-            # While levels grow, they have yet to reach their peak, and then to shrink again.
-            waiting += found + waiting
+            waiting += _STILL_TO_COME * found
         if search.limits.states is not None:
             waiting = min(waiting, search.limits.states - found)
         rest = spent * waiting / max(1, search.expanded)

@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from ...translated import TranslatedInstance, TranslationCache
     from .instance import CompiledModule, TranslationInputs
 
-_FIXED_SECONDS = 1.2  # for imports, kernels and the second opinion
-_SECONDS_A_TERM = 0.0005
+_FIXED_SECONDS = 1.0  # for imports, kernels and the second opinion
+_SECONDS_A_TERM = 0.0002
 _MOST_SECONDS = 20.0
 
 
