@@ -46,7 +46,7 @@ class ExpressionParser(TokenCursor):
         """An expression, as the operand of the operator to its `left` if there is one."""
         self.descend()
         first = self.token
-        result = self._operand(left)
+        result = self._operand()
         while self.token.indent > self._bullet.indent:
             kind = self.token.kind
             if kind in ("[", "."):
@@ -108,14 +108,14 @@ class ExpressionParser(TokenCursor):
                 columns.add((token.kind, token.indent))
         return stray
 
-    def _operand(self, left: Precedence | None) -> Expression:
+    def _operand(self) -> Expression:
         first = self.token
         if first.indent <= self._bullet.indent:
             raise self.unexpected("an expression")
         if first.kind == NAME:
             named = self._named()
             if isinstance(named, Use) and self.accept("::"):
-                return tree.Label(named, self.expression(left), self.span_from(first))
+                return tree.Label(named, self.expression(), self.span_from(first))
             return named
         if form := _FORMS.get(first.kind):
             return form(self)
@@ -345,7 +345,7 @@ class ExpressionParser(TokenCursor):
         if self.token.kind not in (NAME, NUMBER, "<<", "(", "[", "{"):
             raise self.unexpected("a subscript, such as `vars`")
         self.descend()
-        subscript = self._operand(None)
+        subscript = self._operand()
         self.depth -= 1
         return subscript
 

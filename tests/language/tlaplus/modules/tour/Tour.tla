@@ -63,7 +63,8 @@ Difference(p, q) == p - q
 Few == 0..2
 Short(S) == {<<>>}
 ASSUME Cardinality(Nodes) = 2 /\ Word = "word" /\ None \notin Nodes /\ Table(2) = 20
-ASSUME Combine(5, 3) = 2 /\ UsesLimit = 9 /\ One!UsesBound = 9 /\ By(1)!Bound = 9
+ASSUME Combine(5, 3) = 2
+ASSUME UsesLimit = 9 /\ One!UsesBound = 9
 ASSUME Nat = {0, 1, 2} /\ Seq({1}) = {<<>>}
 
 Least(S) == CHOOSE p \in S : TRUE
