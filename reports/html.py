@@ -43,6 +43,7 @@ _KINDS = {
     "eventually": "true sooner or later",
     "always_eventually": "true again and again",
     "eventually_always": "true in the end, for ever",
+    "unchecked": "a formula that Quorate cannot check",
     "leads_to": "true sooner or later, whenever it is awaited",
     "refinement": "every step is one of a simpler design",
     "deadlock": "true in every state",
@@ -154,7 +155,9 @@ def _prose(text: str) -> Markup:
 
 
 def _body(definition: str) -> str:
-    """The statements of a function, or the expression that it returns."""
+    """The statements of a function, or the expression that it returns. A formula stays whole."""
+    if ":\n" not in definition:
+        return definition
     return textwrap.dedent(definition.partition(":\n")[2]).removeprefix("return ")
 
 

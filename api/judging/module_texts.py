@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 
+from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.tlaplus.inspection.texts import comment_on, source_lines, text_at
 from ...language.tlaplus.instance import ModuleInstance
-from ...reports.contents import ProtocolReport, SpecGlossary
+from ...reports.contents import ModelAssumption, ProtocolReport, SpecGlossary
+from ...support.errors import UsageError
 from ..catalog.locations import relative
 from ..catalog.registry import Model
 
@@ -25,14 +28,22 @@ def with_module_text(report: ProtocolReport, model: Model, instance: Instance) -
     """A report with the assumptions, the claims and the files of its module."""
     assert isinstance(instance, ModuleInstance)
     module = instance.specification.module
-    others = (model.for_instance(case.judged.instance) for case in report.cases)
-    files = dict.fromkeys([*module.files, *(file for other in others for file in other.files)])
+    files = list(module.files)
+    for case in report.cases:
+        with suppress(UsageError, SpecErrors):  # The instance's verdict has the error.
+            files += model.for_instance(case.judged.instance).files
     texts = {
         claim.name: text_at(claim.body.span) for claim in module.invariants + module.properties
     }
+    conditions = tuple(text_at(assumption.span) for assumption in module.assumptions)
+    told = "Not tried: constants that make it false are refused."
+    premises = (
+        ModelAssumption(text, "a condition on the constants", told=told) for text in conditions
+    )
     return replace(
         report,
-        assumptions=tuple(text_at(assumption.span) for assumption in module.assumptions),
+        assumptions=conditions,
+        premises=(*report.premises, *premises),
         definitions={
             claim.name: texts.get(claim.source, "") for claim in instance.specification.claims
         },

@@ -11,8 +11,10 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from itertools import product
+from typing import TYPE_CHECKING
 
 from ...checkers.code.stages import CampaignCounts
+from ...checkers.result import CheckResult
 from ...checkers.specs.review.inputs import (
     TOGETHER,
     Parameters,
@@ -26,6 +28,7 @@ from ...language.cpython.reachable_code import nested
 from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.evaluation.traps import ASSERTIONS
 from ...language.implicit_parameters import with_parameters
+from ...language.instance import Instance
 from ...language.schema.shape import shape_of
 from ...support.annotations import annotations_of
 from ...support.errors import UsageError
@@ -44,7 +47,12 @@ from ..catalog.settings import (
 )
 from ..catalog.survivors import is_explained
 from ..running.coroutines import unwound
+from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import runnable, under_python
+from ..running.second_opinion import decided
+
+if TYPE_CHECKING:  # It brings LLVM along.
+    from ...checkers.specs.review.violations import CheckBudget
 
 _FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
 """The parameters with which Quorate's environment allows a fault, also those of a named part."""
@@ -97,8 +105,26 @@ def subject_of(
         fixed_bounds=sizes.names.fixed if sizes else (),
         unwound=partial(unwound, model),
         random_steps=CampaignCounts.configured().review_steps,
+        translating=partial(_translating, model, settled[0]),
         left_out=() if instances or set_ else tuple(_of_other_configurations(model)),
     )
+
+
+def _translating(
+    model: Model,
+    settings: CheckSettings,
+    instance: Instance,
+    properties: Sequence[str],
+    effort: CheckBudget,
+    *,
+    deadlock: bool,
+    symmetry: bool,
+) -> CheckResult:
+    own = replace(
+        settings, properties=tuple(properties), deadlock=deadlock, symmetry=symmetry, entry=None
+    )
+    limits = CheckLimits(effort.workers, max_states=effort.states, time_limit=effort.seconds)
+    return decided(EXPLORE, model, instance, own, limits, quiet=True)[1]
 
 
 def _is_clean(entry: InstanceEntry) -> bool:

@@ -15,7 +15,7 @@ from ..trace import Trace
 from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS
 from .messages import OF_MESSAGES, SENDERS, fields_of, sent_by
 from .messages import message_of as message_of
-from .numbered import SELF, with_named_nodes
+from .numbered import with_named_nodes
 
 SYSTEM = "system"
 """The process of a step that names none, until the roles of its spec are known."""
@@ -109,7 +109,7 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     """
     found = set()
     for label in labels:
-        found |= {value for name, value in label.parameters if type(value) is str or name == SELF}
+        found |= {value for _, value in label.parameters if type(value) is str}
         named = (*label.parameters, *fields_of(message_of(label)))
         found |= {v for name, v in named if name in SENDERS + RECEIVERS and isinstance(v, str)}
     return found

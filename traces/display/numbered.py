@@ -8,14 +8,12 @@ from dataclasses import replace
 
 from ...language.values.core import Node, Value
 from ...language.values.labels import Label
-from ..formatting import GenericRecord, is_record, record_fields, record_name
+from ...language.values.tla import TlaFunction, TlaSequence, TlaValues, entries_of
+from ..formatting import GenericRecord, is_record, record_fields, record_name, show
 from ..trace import Trace
 from .edits import state_edits
 from .glossary import NUMBERED, OF_THE_NETWORK, RECEIVERS
 from .messages import OF_MESSAGES, SENDERS, fields_of, message_of, sent_by
-
-SELF = "self"
-"""The parameter that names the process in a step of PlusCal."""
 
 _ENDS = (*SENDERS, *RECEIVERS)
 _NODE = re.compile(
@@ -54,6 +52,7 @@ class _NumberedNodes:
         if self._has_messages:
             self._follow_messages()
         self._noun = self._crashing or _common_noun(labels)
+        self._keyed = set(_keyed_actions(trace))
 
     def are_present(self) -> bool:
         """False if the spec's node sets take the places in which ints could be nodes."""
@@ -109,8 +108,9 @@ class _NumberedNodes:
             return None
         if number in self._senders:
             return f"{self._noun} {self._senders[number]}"
-        if SELF in ints:
-            return f"{self._noun} {ints[SELF]}"
+        if label.action in self._keyed and label.parameters and label.kind not in OF_MESSAGES:
+            _, key = label.parameters[0]
+            return f"{self._noun} {key}" if type(key) is int else show(key)
         for name, value in ints.items():
             noun = _NODE.fullmatch(name)
             if noun and not self._has_messages:
@@ -124,6 +124,25 @@ class _NumberedNodes:
             if name not in SENDERS and (label.kind in OF_MESSAGES or changed == {value}):
                 return f"{self._noun} {value}"
         return None
+
+
+def _keyed_actions(trace: Trace) -> Iterator[str]:
+    """Yield the actions of a module that change a function at their first argument."""
+    for label, before, after in zip(trace.labels, trace.states, trace.states[1:], strict=False):
+        if not (isinstance(label.parameters, TlaValues) and label.parameters):
+            continue
+        _, key = label.parameters[0]
+        changed = (
+            _entry(old, key) != _entry(new, key) for old, new in zip(before, after, strict=True)
+        )
+        if isinstance(key, int | str) and not isinstance(key, bool) and any(changed):
+            yield label.action
+
+
+def _entry(function: Value, key: Value) -> Value | None:
+    return (
+        entries_of(function).get(key) if isinstance(function, TlaFunction | TlaSequence) else None
+    )
 
 
 def _common_noun(labels: Sequence[Label]) -> str:

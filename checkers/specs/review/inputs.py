@@ -109,3 +109,5 @@ class ReviewedModel:
     """The steps of each search with random runs."""
     left_out: tuple[str, ...] = ()
     """The instances that are meant to hold but cannot be among the `cases`, with the reasons."""
+    translating: Callable[..., CheckResult] | None = None
+    """The search of an instance that `is_translatable`, which compiles it if that pays."""

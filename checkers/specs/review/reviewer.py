@@ -237,14 +237,14 @@ class InstanceReviewer:
         self, instance: Instance, names: Sequence[str], effort: CheckBudget
     ) -> CheckResult:
         properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
+        if instance.is_translatable and (search := self._subject.translating):
+            return search(
+                instance, properties, effort, deadlock=deadlock, symmetry=self._case.symmetry
+            )
         if not instance.compiled:
             limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
             return search_under_cpython(
-                instance,
-                properties=properties,
-                limits=limits,
-                deadlock=deadlock,
-                symmetry=self._case.symmetry,
+                instance, properties=properties, limits=limits, deadlock=deadlock
             )
         return explore_compiled(
             instance,
