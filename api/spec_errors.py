@@ -12,7 +12,7 @@ from ..support.files import from_here
 from ..support.omissions import SourceLine
 
 if TYPE_CHECKING:
-    from ..checkers.result import CheckResult
+    from ..checkers.result import CheckResult, Violation
 
 SpecErrorEntry = dict[str, object]
 
@@ -53,11 +53,13 @@ def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
 
 def failures_of(result: CheckResult) -> tuple[SpecErrorEntry, ...]:
     """The errors in a spec that have given a check the verdict `error`."""
-    return tuple(
-        _line_entry(Code.FAILURE.value, violation.message, violation.place)
-        for violation in result.violations
-        if violation.kind == "bounds"
-    )
+    return tuple(_failure(found) for found in result.violations if found.kind == "bounds")
+
+
+def _failure(violation: Violation) -> SpecErrorEntry:
+    if (trap := violation.trap()) and trap.diagnostic:
+        return _entry(trap.diagnostic) | {"message": violation.message}
+    return _line_entry(Code.FAILURE.value, violation.message, violation.place)
 
 
 def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:

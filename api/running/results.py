@@ -289,7 +289,9 @@ def _limits(
         yield OmissionKind.OTHER_PARAMETERS.of(", ".join(assignments(bound)))
     drawn = result.events is not None or result.reach is not None  # these add their own
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
-        if not result.is_open_for(result.assumed):
+        kinds = {omission.kind for omission in result.omissions}
+        is_unchecked = OmissionKind.UNCHECKED_FORMULA in kinds and not result.stopped_by
+        if not (is_unchecked or result.is_open_for(result.assumed)):
             yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
     elif result.engine in (EXPLORE, PYTHON) and _lassos(result):
         pass  # lassos are looked for after a complete search

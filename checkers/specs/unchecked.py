@@ -17,7 +17,7 @@ def with_unchecked(
     """A result in which nothing holds that has such a formula, if it is among the `properties`."""
     for name, reason, place in unchecked:
         subject = f"{name} at {Path(place.file).name}:{place.line}"
-        omission = OmissionKind.UNCHECKED_FORMULA.of(subject, reason, place)
+        omission = OmissionKind.UNCHECKED_FORMULA.of(subject, place=place)
         if omission in result.omissions or not (properties is None or name in properties):
             continue
         result = result.omitting(omission)

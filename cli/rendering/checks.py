@@ -23,6 +23,7 @@ from ...checkers.result import (
     premises,
 )
 from ...checkers.specs.growth import growth_note
+from ...language.base.diagnostics import render
 from ...language.obstacles import obstacle_lines
 from ...support.memory import size
 from ...support.omissions import Omission, limits_among, sentences
@@ -48,6 +49,10 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
     if not is_verbose():
         for failure in failures:
             yield from _claimed(report, failure, named=len(failures) > 1)
+    for failure in failures:
+        if (trap := failure.trap()) and trap.diagnostic:
+            _, *excerpt = render(trap.diagnostic).splitlines()
+            yield from (Text(line, no_wrap=True) for line in excerpt)
     yield title(report.model, report.settings, report.parameters)
     yield from _evidence(report, sparse=bool(failures) and not is_verbose())
     if is_verbose():

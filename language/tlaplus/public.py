@@ -161,4 +161,4 @@ def trap_of(error: EvaluationError) -> Trap:
     """The outcome of a step or a claim that has no value."""
     kind = TrapKind.ASSERT if error.is_assertion else TrapKind.NARROW
     place = SourceLine(error.span.file, error.span.line)
-    return Trap(kind, "", error.message, place.line, place)
+    return Trap(kind, "", error.message, place.line, place, diagnostic=error.diagnostic())

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ...support.omissions import SourceLine
+from ..base.diagnostics import Diagnostic
 from ..base.kinds import Kind, TrapKind
 from .core import State, Value
 
@@ -45,7 +46,7 @@ class Trap:
 
     `subject` is the variable, field or expression concerned; `message` a sentence for the user.
     `place` is known only where Python has run into the trap: files do not store it. The same
-    goes for `detail`, the text of Python's exception.
+    goes for `detail`, the text of Python's exception, and for the `diagnostic` with the columns.
     """
 
     kind: TrapKind
@@ -54,6 +55,7 @@ class Trap:
     line: int | None = None
     place: SourceLine | None = field(default=None, compare=False, repr=False)
     detail: str = field(default="", compare=False, repr=False)
+    diagnostic: Diagnostic | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -53,7 +53,7 @@ class OmissionKind(BaseKind):
     TRUSTED_SYMMETRY = _LIMIT, "the assumption that SYMMETRY {} is sound", "use --no-symmetry"
     TRUSTED_VIEW = _LIMIT, "the assumption that VIEW {} is sound", "use --no-view"
     UNUSED_ALIAS = _LIMIT, "ALIAS {}, as traces show the variables", "leave it out"
-    UNCHECKED_FORMULA = _DOUBT, "{}", "write it in a supported form, or check it with TLC"
+    UNCHECKED_FORMULA = _DOUBT, "formulas not checked: {}", "use a supported form, or ask TLC"
     UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"
     UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...base.diagnostics import Code, Diagnostic
@@ -40,4 +41,7 @@ class EvaluationError(Exception):
 
     def diagnostic(self) -> Diagnostic:
         """The failure as an error of the spec."""
-        return Diagnostic(Code.SIZE if self.is_limit else Code.FAILURE, self.message, self.span)
+        code = Code.SIZE if self.is_limit else Code.FAILURE
+        calls = [f"{name} ({Path(span.file).name}:{span.line})" for name, span in self.calls]
+        chain = f"reached through {', '.join(dict.fromkeys(calls))}" if calls else ""
+        return Diagnostic(code, self.message, self.span, chain)

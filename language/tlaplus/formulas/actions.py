@@ -23,6 +23,7 @@ from .naming import unique
 from .rewriting import AND, OR, copied, joined, operands, unfolded
 
 _Key = TypeVar("_Key")
+_MOST_UNFOLDINGS = 5000  # Definitions that call each other twice have exponentially many.
 
 
 @dataclass(frozen=True)
@@ -62,7 +63,7 @@ def actions_of(relation: Term, uses: UseTable) -> tuple[Action, ...]:
 
 def _names(headings: Sequence[_Heading]) -> list[str]:
     """Identifiers for actions. The name of an instance is kept only where it is needed."""
-    short = {heading.name: heading.name.rpartition("!")[2] for heading in headings}
+    short = {heading.name: _unqualified(heading.name) for heading in headings}
     counts = Counter(short.values())
     chosen = {name: own if counts[own] == 1 else name for name, own in short.items()}
     return unique([re.sub(r"\W+|^(?=\d)", "_", chosen[heading.name]) for heading in headings])
@@ -73,6 +74,7 @@ class _Splitter:
         self._uses = uses
         self._callers: dict[Definition, set[Definition | None]] = defaultdict(set)
         self._primed: dict[Definition, frozenset[int | Name]] = {}
+        self._unfoldings = 0
         self._note_callers(relation, None)
 
     def parts(self, term: Term, position: _Position) -> _Parts:
@@ -108,10 +110,17 @@ class _Splitter:
     def _of_call(self, call: Call, position: _Position) -> _Parts:
         definition = call.definition
         is_root = position.is_root and not position.is_alternative
-        body = call if definition.is_recursive else unfolded(call)
-        inner = {} if definition.is_recursive else self.parts(body, _Position(is_root))
+        self._unfoldings += 1
+        is_opaque = definition.is_recursive or self._unfoldings > _MOST_UNFOLDINGS
+        body = call if is_opaque else unfolded(call)
+        if not is_opaque and any(map(self._is_action, call.arguments)):
+            wrapped = self.parts(body, position)  # as in `Logged(Timeout(i))`
+            if None not in wrapped:
+                return wrapped
+        inner = {} if is_opaque else self.parts(body, _Position(is_root))
         headings = [heading for heading in inner if heading]
-        if len(headings) > 1 or any(is_root or heading.is_plain for heading in headings):
+        is_choice = len(inner if is_root else headings) > 1
+        if is_choice or any(own.is_plain or (is_root and own.parameters) for own in headings):
             found = self.completed(inner, call)
         elif not position.is_root and self._is_helper(definition, position):
             return {}
@@ -139,7 +148,8 @@ class _Splitter:
             own = self._determined(effect)
             rest = frozenset[int | Name]().union(*map(self._determined, others))
             is_framed = all(map(_is_frame, others)) and (position.is_root or not has_guard)
-            is_main = not others or is_framed or len(own) > len(rest)
+            is_joint = all(_are_namesakes(effect, other) for other in others)
+            is_main = is_joint or is_framed or len(own) > len(rest)
             if is_main or (position.is_root and not position.is_alternative):
                 parts = self.parts(effect, inner)
                 if len(parts) > len(best) and (is_main or len(parts) > 1):
@@ -214,6 +224,18 @@ class _Splitter:
             self._primed[term.definition] = frozenset()
             self._primed[term.definition] = self._determined(term.definition.body)
         return found | self._primed[term.definition]
+
+
+def _unqualified(name: str) -> str:
+    return name.rpartition("!")[2]
+
+
+def _are_namesakes(first: Term, second: Term) -> bool:
+    r"""True for the two halves of a joint step, such as `Log!Elect(i) /\ Config!Elect(i)`."""
+    if not (isinstance(first, Call) and isinstance(second, Call)):
+        return False
+    names = {first.definition.name, second.definition.name}
+    return len(set(map(_unqualified, names))) < len(names)
 
 
 def _is_frame(term: Term) -> bool:

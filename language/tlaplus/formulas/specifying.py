@@ -20,10 +20,11 @@ from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE, Value
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..syntax.errors import deep_stack
 from .actions import actions_of
 from .naming import unique
 from .permutations import group_of
-from .primitives import refuse_effects
+from .primitives import asks_for_composition, refuse_effects
 from .rewriting import AND, applied, call_of, joined
 from .temporal import Conjunct, Form, conjuncts_of
 
@@ -48,7 +49,8 @@ _POSTCONDITION = "a POSTCONDITION is not evaluated"
 
 def specification_of(module: ConfiguredModule, evaluator: Evaluator) -> Specification:
     """Check the assumptions of a module, and take its formulas apart. Raises SpecErrors."""
-    return _Reader(module, evaluator).specification()
+    with deep_stack():
+        return _Reader(module, evaluator).specification()
 
 
 def _error(code: Code, message: str, span: SourceSpan, advice: str = "") -> SpecErrors:
@@ -60,6 +62,7 @@ class _Reader:
         self._module = module
         self._evaluator = evaluator
         self._uses = UseTable()
+        self._assumptions = [term for term in module.assumptions if not asks_for_composition(term)]
         self._fairness: list[Fairness] = []
         self._unchecked: list[UncheckedFormula] = []
         self._unknown: list[Conjunct] = []
@@ -68,7 +71,7 @@ class _Reader:
     def specification(self) -> Specification:
         module = self._module
         self._check_statements()
-        for assumption in module.assumptions:
+        for assumption in self._assumptions:
             self._check_assumption(assumption)
         for definition in module.postconditions:
             self._leave_unchecked(definition, _POSTCONDITION, definition.span)
@@ -113,7 +116,7 @@ class _Reader:
             ("SYMMETRY", Level.CONSTANT, [module.symmetry]),
         ]
         sink = DiagnosticSink()
-        roots = list(module.assumptions)
+        roots = list(self._assumptions)
         for keyword, highest, definitions in statements:
             for definition in filter(None, definitions):
                 roots.append(call_of(definition))
@@ -149,7 +152,7 @@ class _Reader:
         try:
             return self._evaluator.constant(term)
         except EvaluationError as error:
-            raise _error(Code.FAILURE, error.message, error.span or term.span) from None
+            raise SpecErrors([error.diagnostic()]) from None
 
     def _leave_unchecked(self, source: Definition, reason: str, span: SourceSpan) -> None:
         self._unchecked.append(UncheckedFormula(source.name, reason, span))

@@ -1,0 +1,153 @@
+"""The plain engine follows each statement of a configuration, or says that it does not."""
+
+import itertools
+import random
+
+import pytest
+
+from quorate.api.spec_errors import failures_of
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.tlaplus.core.values import Function, ModelValue, function_of
+from quorate.language.tlaplus.symmetry import Orbits
+from quorate.support.omissions import OmissionKind
+
+COUNTER = r"""
+VARIABLE x
+Init == x = 0
+Next == x' \in {x + 2, x + 1}
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+Low == x < 4
+"""
+BOUNDED = "SPECIFICATION Spec CONSTRAINT Low "
+TOKEN = r"""
+CONSTANT S
+VARIABLES holder, turn
+Pass == holder' \in S \ {holder} /\ turn' = 1 - turn
+Spec == holder \in S /\ turn = 0 /\ [][Pass]_<<holder, turn>> /\ WF_holder(Pass)
+Sym == Permutations(S)
+Seen == holder
+Moves == \A s \in S : []<>(holder # s)
+Visits == \A s \in S : []<>(holder = s)
+"""
+OF_THREE = "SPECIFICATION Spec CONSTANT S = {a, b, c} "
+
+
+def kinds(result):
+    return {omission.kind for omission in result.omissions}
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg", "verdict", "states"),
+    [
+        ("", "", "holds", 4),
+        ("I == x # 5", "INVARIANT I", "violated", 4),
+        ("I == x # 6", "INVARIANT I", "holds", 4),
+        ("A == x' = x + 1", "ACTION_CONSTRAINT A", "holds", 4),
+        ("A == x' = x + 2", "ACTION_CONSTRAINT A", "holds", 2),
+        ("A == FALSE  I == x # 1", "ACTION_CONSTRAINT A INVARIANT I", "violated", 1),
+        ("A == FALSE  P == [][x' = 1]_x", "ACTION_CONSTRAINT A PROPERTY P", "violated", 1),
+        ("P == <>(x > 1)", "PROPERTY P", "holds", 4),
+        ("P == <>(x > 9)", "PROPERTY P", "inconclusive", 4),
+        ("A == FALSE  P == <>(x > 1)", "ACTION_CONSTRAINT A PROPERTY P", "inconclusive", 1),
+        ('P == TLCGet("stats").diameter = 3', "POSTCONDITION P", "inconclusive", 4),
+    ],
+)
+def test_what_a_constraint_cuts_off_is_judged_but_not_counted(search, text, cfg, verdict, states):
+    result = search(COUNTER + text, BOUNDED + cfg, deadlock=True)
+    assert (result.verdict.value, result.distinct_states) == (verdict, states)
+
+
+@pytest.mark.parametrize(
+    ("cfg", "states"),
+    [("", 6), ("SYMMETRY Sym", 2), ("VIEW Seen", 3), ("SYMMETRY Sym VIEW Seen", 1)],
+)
+def test_a_symmetry_and_a_view_are_stated_assumptions(search, cfg, states):
+    result = search(TOKEN, OF_THREE + cfg)
+    assert result.distinct_states == states
+    assert (OmissionKind.TRUSTED_SYMMETRY in kinds(result)) == ("SYMMETRY" in cfg)
+    assert (OmissionKind.TRUSTED_VIEW in kinds(result)) == ("VIEW" in cfg)
+
+
+@pytest.mark.parametrize(("claim", "verdict"), [("Moves", "holds"), ("Visits", "violated")])
+def test_progress_is_never_judged_on_a_reduced_graph(search, claim, verdict):
+    cfg = f"{OF_THREE} PROPERTY {claim}"
+    assert search(TOKEN, f"{cfg} SYMMETRY Sym").verdict.value == verdict
+    assert search(TOKEN, f"{cfg} VIEW Seen").verdict.value == "inconclusive"
+
+
+def test_a_symmetry_is_the_group_that_it_generates(read):
+    text = TOKEN + r"CONSTANT T  Both == Sym \cup Permutations(T)"
+    instance = read(text, OF_THREE + "T = {d, e} SYMMETRY Both")
+    assert len(instance.specification.symmetry) == 6 * 2 - 1
+
+
+def test_keys_are_equal_exactly_within_an_orbit():
+    nodes = [ModelValue(name) for name in "abc"]
+    group = [dict(zip(nodes, image, strict=True)) for image in itertools.permutations(nodes)]
+    chance = random.Random(0)
+
+    def drawn(depth):
+        if not depth or chance.random() < 0.3:
+            return chance.choice([*nodes, 0, 1, "a"])
+        parts = [drawn(depth - 1) for _ in range(chance.randrange(4))]
+        return chance.choice(
+            [tuple(parts), frozenset(parts), function_of(itertools.pairwise(parts))]
+        )
+
+    def image(value, renaming):
+        if isinstance(value, Function):
+            return Function(image(pair, renaming) for pair in value.items())
+        if isinstance(value, tuple | frozenset):
+            return type(value)(image(part, renaming) for part in value)
+        return renaming.get(value, value)
+
+    values = [drawn(3) for _ in range(500)]
+    expected = {frozenset(image(value, renaming) for renaming in group) for value in values}
+    orbits = Orbits(group[1:])
+    keys = [set(map(orbits.key, orbit)) for orbit in expected]
+    assert all(len(own) == 1 for own in keys)
+    assert len(set().union(*keys)) == len(expected)
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg", "message"),
+    [
+        (r"ASSUME TRUE /\ 1 > 2", "", "the assumption is false"),
+        ("I == TLCSet(1, x)", BOUNDED + "INVARIANT I", "TLCSet is not supported"),
+        ('I == TLCGet("level") < 3', BOUNDED + "I", "TLCGet is not supported"),
+        ("I == x = RandomElement({1})", "INIT I NEXT Next", "RandomElement is not supported"),
+        ('I == IOExec(<<"true">>).exitValue = 0', BOUNDED + "I", "IOExec is not supported"),
+        ("I == []Low", BOUNDED + "INVARIANT I", "I is a temporal formula"),
+        ("I == {1}", BOUNDED + "SYMMETRY I", "not a set of permutations"),
+        ("I == [][Next]_x", "SPECIFICATION I", "no initial predicate"),
+        (r"I == Spec /\ [][x' > 1]_x", "SPECIFICATION I", "more than one next-state relation"),
+    ],
+)
+def test_a_refusal_has_its_line(read, text, cfg, message):
+    with pytest.raises(SpecErrors, match=message) as raised:
+        read(COUNTER + text, cfg)
+    assert [found.span.line for found in raised.value.diagnostics] == [7]
+
+
+def test_an_alias_is_named_and_its_effects_are_not_refused(search):
+    result = search(COUNTER + 'A == [level |-> TLCGet("level")]', BOUNDED + "ALIAS A")
+    assert result.verdict.value == "holds"
+    assert OmissionKind.UNUSED_ALIAS in kinds(result)
+
+
+def test_assumptions_alone_hold(search):
+    result = search('ASSUME 2 > 1  ASSUME TLCGet("-Dtlc2.tool.impl.Tool.cdot") = "true"', "")
+    assert (result.verdict.value, result.distinct_states) == ("holds", 0)
+
+
+def test_an_error_has_its_columns_and_its_steps(search):
+    result = search(COUNTER + "I == <<1, 1, 1>>[x + 1] = 1", BOUNDED + "INVARIANT I")
+    (entry,) = failures_of(result)
+    assert (entry["line"], entry["column"], entry["end_column"]) == (7, 6, 24)
+    assert len(result.violations[0].trace.states) == 3
+
+
+def test_a_violation_is_not_hidden_by_an_error_that_follows_from_it(search):
+    text = COUNTER + "TypeOK == x < 3  I == <<1, 1, 1>>[x + 1] = 1"
+    result = search(text, BOUNDED + "INVARIANTS TypeOK I")
+    assert [violation.property for violation in result.violations] == ["TypeOK"]
