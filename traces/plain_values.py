@@ -15,6 +15,7 @@ from typing import Any
 
 from ..language.values.core import Node, Value
 from ..language.values.tla import (
+    ModelNode,
     TlaFunction,
     TlaRecord,
     TlaSequence,
@@ -178,7 +179,9 @@ def _converted(item: Any, like: Value) -> Value:
     if isinstance(item, Enum):
         return ForeignValue(item)
     if isinstance(item, str):
-        return TlaString(item) if isinstance(like, str) else item
+        if isinstance(like, ModelNode) and like.is_member and item.isidentifier():
+            return ModelNode(item)
+        return TlaString(item) if isinstance(like, str) else item  # It may yet name a model value.
     elements = elements_of(item)
     if elements is not None and (isinstance(like, TlaSet) or not isinstance(item, list | deque)):
         ours = list(like) if isinstance(like, TlaSet) else []

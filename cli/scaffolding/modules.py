@@ -11,7 +11,7 @@ from pathlib import Path
 from string import Template
 
 from ...api.catalog.loading import PROJECT
-from ...api.catalog.modules import module_model
+from ...api.catalog.modules import find_module, module_model
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
 from ...language.ir.nodes import Action
@@ -38,6 +38,8 @@ _TAKEN_NAMES = "self", "label", "before", "after", "plain", "dict", "_"
 
 def plan_for_module(path: Path) -> ProjectScaffold:
     """Decide what to write beside a module. Raises UsageError, SpecErrors."""
+    if (known := find_module(path, "").manifest) is not None:
+        raise UsageError(f"nothing was written: {path} already has the manifest {known.path}")
     plan = ProjectScaffold(path.parent)
     instances = _instances(path, plan)
     adapter = "_".join([*_words(path.stem), "adapter"])
@@ -61,8 +63,6 @@ def plan_for_module(path: Path) -> ProjectScaffold:
 
 def _instances(path: Path, plan: ProjectScaffold) -> dict[Path, ModuleInstance]:
     """The module under each configuration that fits it and is not named after another module."""
-    if not os.path.isfile(path):
-        raise UsageError(f"{path}: no such file")
     own = path.with_suffix(".cfg")
     others = (cfg for cfg in path.parent.glob("*.cfg") if not cfg.with_suffix(".tla").exists())
     found = {}

@@ -17,8 +17,8 @@ class Session:
             self.server = Server(self.storage)
 
     async def apply(self, label, before, after):
-        if (self.server is None) != (label.action == "Recover"):
-            raise StepRefused("the server is up" if self.server else "the server is down")
+        if self.server is None and label.action not in ("Crash", "Recover"):
+            raise StepRefused("the server is down")
         match label.action, plain(dict(label.parameters)):
             case "Transfer", {"payer": payer, "payee": payee}:
                 await self.transfer(payer, payee)

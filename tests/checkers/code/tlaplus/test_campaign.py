@@ -1,0 +1,145 @@
+"""Code is tested against a module by every command that takes code."""
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate import api
+from quorate.api.catalog.registry import find
+from quorate.language.observable import observable
+from quorate.tests.checkers.code.tlaplus.project import change
+from quorate.tests.depth import sample, when_deep
+
+pytestmark = pytest.mark.usefixtures("project")
+
+TRANSITIONS = "conform", "Fence.tla", "--stages", "transitions"
+CI = "ci", "manifest.toml", "--stages", "transitions", "--workers", 1
+STEALS = "fence_code.py", "if self.holder is None", "if True"
+
+
+def test_plain_values_agree_in_the_configuration_that_holds():
+    assert api.conform("Fence.tla", stages=["transitions"]).status == 0
+
+
+def test_a_difference_is_shown_in_tla_with_the_claim_that_it_breaks(quorate):
+    change("fence_code.py", '= m["token"]', '= m["token"] + 1')
+    ran = quorate(*TRANSITIONS)
+    assert ran.status == 1
+    assert "known[c1]  is 2 in the code, but 1 in the spec" in ran.out
+    assert "the code violates Issued" in ran.out
+
+
+def test_a_name_is_a_model_value_to_the_claims(quorate):
+    change("fence_code.py", "(self):\n        self.holder = None", "(self):\n        pass")
+    ran = quorate(*TRANSITIONS)
+    assert ran.status == 1
+    assert "no invariant is false" in ran.out
+
+
+def test_a_variable_that_is_false_is_not_zero(quorate):
+    change("fence_code.py", "self.token = 0", "self.token = False")
+    assert "is FALSE in the code, but 0 in the spec" in quorate(*TRANSITIONS).out
+
+
+@pytest.mark.parametrize(("step", "status"), [(1, 0), *when_deep((2, 1))])
+def test_a_program_speaks_plain_json(quorate, step, status):
+    change("fence_code.py", "+= 1", f"+= {step}")
+    ran = quorate(*TRANSITIONS, "--against", f"exec:{sys.executable} -S fence_program.py")
+    assert ran.status == status, ran
+
+
+@pytest.mark.parametrize("may_grow", [True, False])
+def test_only_the_listed_constants_grow(quorate, may_grow, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=8")
+    change("fence_code.py", "self.token += 1", "self.token = self.token % 2 + 1")
+    if not may_grow:
+        change("manifest.toml", "grow", "# grow")
+    ran = quorate("conform", "Fence.tla", "-v")
+    assert ran.status == (1 if may_grow else 0), ran
+    assert ("with MaxToken=2" if may_grow else "`grow` in the manifest") in ran.out
+
+
+@pytest.mark.parametrize("bound", sample(["guard", "action constraint", "constraint", "view"], 2))
+def test_code_need_not_keep_the_bounds_of_the_model(quorate, bound):
+    if bound == "guard":
+        change("Fence.tla", "holder' = c", r"holder' = c /\ token < MaxToken")
+        change("Fence.tla", "Issued ==", "Issued == token <= MaxToken /\\")
+    elif bound == "action constraint":
+        change("Fence.cfg", "CONSTRAINT Few", "ACTION_CONSTRAINT FewSteps")
+    elif bound == "view":
+        change("Fence.cfg", "INVARIANT", "VIEW Unused INVARIANT")
+    ran = quorate(*TRANSITIONS, "--beyond", "-v")
+    assert ran.status == 0, ran
+    assert ("constraint" in ran.out) or bound == "guard"
+
+
+def test_a_guard_that_is_no_bound_must_be_kept(quorate):
+    change(*STEALS)
+    assert quorate(*TRANSITIONS, "--beyond").status == 1
+
+
+def test_a_stage_without_a_crash_says_so(quorate):
+    change("fence_adapter.py", "IN_PROCESS", "SCHEDULED")
+    ran = quorate("conform", "Fence.tla", "--stages", "crashes", "--workers", 1, "-v")
+    assert ran.status == 3
+    assert "under [kinds]" in ran.out
+
+
+@pytest.mark.parametrize("steals", [True, *when_deep(False)])
+def test_ci_replays_a_failing_configuration_on_the_code(quorate, steals):
+    if steals:
+        change(*STEALS)
+    ran = quorate(*CI)
+    assert ran.status == (1 if steals else 0), ran
+    assert ("the code has this mistake" in ran.out) == steals
+
+
+def replayed(quorate):
+    assert quorate("check", "Fence.tla", "--instance", "careless").status == 1
+    return quorate("replay", "quorate-traces", "--against", "lock").out
+
+
+def test_the_code_gets_the_constants_of_the_correct_design(quorate):
+    check = 'assert (parameters["Careless"], parameters["Clients"]) == (False, 3)'
+    change("fence_adapter.py", "return Session()", f"{check}; return Session()")
+    assert "the code does not have this mistake" in replayed(quorate)
+
+
+def test_a_run_of_the_correct_design_is_no_mistake(quorate):
+    change("Careless.cfg", "PROPERTY NoTheft", "INVARIANT Unused")
+    change("manifest.toml", "NoTheft", "Unused")
+    assert "a limit of the protocol" in replayed(quorate)
+
+
+@pytest.mark.parametrize("is_claimed", [True, False])
+@pytest.mark.parametrize("releases", [True, False])
+def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
+    change("Fence.tla", "Release ==", "Release == ~Careless /\\")
+    change("Fence.tla", r"Nil \/ Careless", "Nil")
+    for name in ("manifest.toml", "Careless.cfg", *(["Fence.cfg"] if is_claimed else [])):
+        change(name, "NoTheft", "Freed")
+    if not releases:
+        change("fence_code.py", "(self):\n        self.holder = None", "(self):\n        pass")
+    out = replayed(quorate)
+    assert ("does not have this mistake" if releases else "has this mistake") in out, out
+
+
+def test_the_roles_and_arguments_of_a_module():
+    semantics = observable(find("Fence.tla").for_instance("small").runnable({}, ()))
+    assert semantics.roles.history == {"known"}
+    assert semantics.roles.network == {"grants"}
+    assert semantics.argument_values("Acquire") == {"c": list(semantics.node_sets["Clients"])}
+
+
+def test_init_writes_an_instance_for_each_configuration_and_an_adapter_that_runs(quorate):
+    assert quorate("init", "Fence.tla").status == 2
+    Path("manifest.toml").unlink()
+    assert "already has fence_adapter.py" in quorate("init", "Fence.tla").err
+    Path("fence_adapter.py").unlink()
+    Path("Stray.cfg").write_text("SPECIFICATION Other", encoding="utf-8")
+    assert "Stray.cfg is left out" in quorate("init", "Fence.tla").out
+    assert [x.cfg for x in find("Fence.tla").manifest.instances] == ["Fence.cfg", "Careless.cfg"]
+    ran = quorate("conform", "Fence.tla")
+    assert ran.status == 2
+    assert "call your code for Acquire here" in ran.out + ran.err
