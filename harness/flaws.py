@@ -14,7 +14,7 @@ from functools import partial
 from typing import TypeVar
 
 from ..language.instance import Instance
-from ..language.ir.nodes import Kind, PropertyKind
+from ..language.ir.nodes import Kind
 from ..language.retries import with_capacity
 from ..language.semantics import Semantics
 from ..language.values.core import State
@@ -49,7 +49,6 @@ STUCK = ("always_possible", "deadlock", *OF_RUNS)
 """Kinds of claim that are violated by a dead end or a loop."""
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
-_OF_PROPERTIES = tuple(kind.value for kind in PropertyKind)
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
@@ -190,9 +189,6 @@ def lacks(design: Instance, trace: Trace) -> bool:
 
 
 def _claim_is_true(trace: Trace, design: Instance) -> bool | None:
-    claims = [claim.name for claim in design.ir.properties]
-    if trace.meta.property_kind in _OF_PROPERTIES and trace.meta.property not in claims:
-        return True  # Another configuration need not make the claim, and so does not deny it.
     return _on(design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer)
 
 

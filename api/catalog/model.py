@@ -214,7 +214,7 @@ class Model(abc.ABC):
         """The name of the model with another configuration. Raises UsageError."""
         raise UsageError(f"--cfg {cfg} is for a TLA+ module, which {self.name} is not")
 
-    def for_code(self, implementation: str) -> Model:
+    def for_code(self, implementation: str = "") -> Model:
         """The model with the configuration in which an implementation is tested."""
         del implementation
         return self

@@ -234,7 +234,7 @@ class ModuleModel(Model):
         chosen = replace(model, source=source, given={**entry.parameters, **given})
         return self if chosen == self else chosen
 
-    def for_code(self, implementation: str) -> ModuleModel:
+    def for_code(self, implementation: str = "") -> ModuleModel:
         """See `Model`."""
         name = self._instance_for(implementation)
         return self if self.is_pinned or name is None else self.for_instance(name)
@@ -263,6 +263,7 @@ class ModuleModel(Model):
         for taken in (bounds, sizes):
             with suppress(SpecErrors):  # An assumption may rule them out.
                 instance = correct.runnable({**correct.given, **taken, **nodes}, ())
+                instance = instance.with_claims_of(self.specification.module)
                 counts = {constant: theirs[constant] for constant in nodes.keys() & theirs}
                 yield replace(instance, parameters={**instance.parameters, **counts})
 

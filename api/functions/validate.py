@@ -112,8 +112,9 @@ def validate(
     arguments.require_whole(0, window=window, max_unlogged=max_unlogged)
     arguments.require_whole(max_states=max_states)
     arguments.require_seconds(time_limit=time_limit)
+    named = arguments.model_of(model, cfg)
     layer, settings = select_layer(
-        arguments.model_of(model, cfg),
+        named if instance else named.for_code(),
         instance,
         arguments.assignments_of(parameters),
         arguments.names_of("flaws", flaws),

@@ -96,8 +96,9 @@ def _module_details(plan: ProjectScaffold, module: Path) -> Iterator[Line]:
     yield from _written(plan)
     yield heading("Fill in the adapter. This names the next step that it lacks:")
     yield Text(f"  quorate conform {shlex.quote(str(module))}", no_wrap=True)
+    manifest = plan.folder / plan.files[0].name
     yield heading("Then check every configuration, and the code:")
-    yield Text(f"  quorate ci {shlex.quote(str(plan.folder / plan.files[0].name))}", no_wrap=True)
+    yield Text(f"  quorate ci --manifest {shlex.quote(str(manifest))}", no_wrap=True)
 
 
 def _written(plan: ProjectScaffold) -> Iterator[Line]:

@@ -180,6 +180,16 @@ class ModuleInstance(Instance):
         part = restricted(self.specification, properties, exhaustive=exhaustive, symmetry=symmetry)
         return ModuleTranslator(self, semantics, part, cache)
 
+    def with_claims_of(self, other: ConfiguredModule) -> ModuleInstance:
+        """The instance with the invariants and properties that another configuration names."""
+        own = self.specification.module
+        module = replace(
+            own,
+            invariants=tuple(own.definitions[claim.name] for claim in other.invariants),
+            properties=tuple(own.definitions[claim.name] for claim in other.properties),
+        )
+        return self.with_specification(specification_of(module, self.module_evaluator))
+
     def own_observable(self) -> ObservableSemantics:
         """See `Instance`."""
         from .observable import ObservableModule

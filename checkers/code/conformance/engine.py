@@ -16,6 +16,7 @@ from ....language.bound_parameters import bound_names
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....language.ir.walk import state_written
+from ....language.outline import SpecOutline
 from ....support.limits import NO_DEADLINE, Deadline
 from ....support.omissions import OmissionKind
 from ....support.plurals import counted
@@ -285,6 +286,8 @@ class TransitionTester:
         shown = [name for name in self.spec.names if name not in own]
         findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
+        if isinstance(ir, SpecOutline) and ir.semantics.machine.action_constraint:
+            constraint.append("what follows steps outside the action constraint")
         return Conformance(
             cover=self.options.cover,
             control=self.adapter.control,

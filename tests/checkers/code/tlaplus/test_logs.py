@@ -105,7 +105,7 @@ def random_log(instance, chance):
 
 
 def test_a_class_gets_the_same_verdicts_with_and_without_the_compiler():
-    model = find("two-phase")
+    model = find("two-phase-commit")
     twins = [make(model, model.instances[0].parameters, ()) for make in (build, under_python)]
     seen = set()
     for seed in range(by_depth(10, 300)):
