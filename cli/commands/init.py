@@ -12,6 +12,7 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
+from ...api.catalog.loading import PROJECT
 from ...api.catalog.schema import schema_text
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status
@@ -96,9 +97,11 @@ def _module_details(plan: ProjectScaffold, module: Path) -> Iterator[Line]:
     yield from _written(plan)
     yield heading("Fill in the adapter. This names the next step that it lacks:")
     yield Text(f"  quorate conform {shlex.quote(str(module))}", no_wrap=True)
-    manifest = plan.folder / plan.files[0].name
     yield heading("Then check every configuration, and the code:")
-    yield Text(f"  quorate ci --manifest {shlex.quote(str(manifest))}", no_wrap=True)
+    words = ["quorate", "ci"]
+    if (plan.folder / PROJECT).exists() and not plan.folder.samefile("."):
+        words += ["--config", str(plan.folder / PROJECT)]
+    yield Text(f"  {shlex.join(words)}", no_wrap=True)
 
 
 def _written(plan: ProjectScaffold) -> Iterator[Line]:

@@ -19,7 +19,7 @@ from ...language.tlaplus.instance import ModuleInstance
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
 from ...traces.plain_values import plain
-from .project import TEMPLATE, ProjectScaffold, ScaffoldFile
+from .project import TEMPLATE, ProjectScaffold, ScaffoldFile, configure
 
 _KIND_BY_WORD = {
     "crash": Kind.CRASH,
@@ -53,11 +53,12 @@ def plan_for_module(path: Path) -> ProjectScaffold:
     if taken := [file.name for file in plan.files if os.path.lexists(plan.folder / file.name)]:
         raise UsageError(f"nothing was written: {plan.folder} already has {', '.join(taken)}")
     folder = plan.folder.resolve()
-    if any(os.path.lexists(above / PROJECT) for above in (folder, *folder.parents)):
-        plan.notes.append(f"for a plain `quorate ci`, tool.quorate.manifests must cover {manifest}")
+    root = next((x for x in (folder, *folder.parents) if os.path.lexists(x / PROJECT)), folder)
+    if root == folder:
+        configure(plan, manifest)
     else:
-        text = '[tool.quorate]\nmanifests = ["."]\n'
-        plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
+        place = _quoted((folder / manifest).relative_to(root).as_posix())
+        plan.notes.append(f"`ci` needs {place} in tool.quorate.manifests of {root / PROJECT}")
     return plan
 
 

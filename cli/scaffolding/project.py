@@ -35,7 +35,6 @@ _FILLED_IN = {
 }
 """The same for the files that the projects of nodes share."""
 _WORKFLOW = ".github/workflows/quorate.yml"
-_CONFIGURATION = '[tool.quorate]\nmanifests = ["specs"]\n'
 _REQUIREMENTS = "specs/requirements.txt"
 
 
@@ -85,7 +84,7 @@ def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
             f"nothing was written: {folder} already has {', '.join(taken)}\n"
             f"  `{command} FOLDER` writes the example into another folder"
         )
-    _configure(plan)
+    configure(plan, "specs")
     if not os.path.lexists(folder / ".gitignore"):
         plan.files.append(ScaffoldFile(".gitignore", _template("gitignore"), "leaves out results"))
     else:
@@ -125,26 +124,25 @@ def _require_quorate(plan: ProjectScaffold) -> None:
     plan.files.append(ScaffoldFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
-def _configure(plan: ProjectScaffold) -> None:
-    """Plan `[tool.quorate]`. A project's own settings stay as they are."""
+def configure(plan: ProjectScaffold, place: str) -> None:
+    """Plan `[tool.quorate]` for the manifests at a place. A project's own settings stay."""
     file = plan.folder / PROJECT
+    text = f'[tool.quorate]\nmanifests = ["{place}"]\n'
     if not os.path.lexists(file):
-        plan.files.append(ScaffoldFile(PROJECT, _CONFIGURATION, "says where the manifests are"))
+        plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
-        if not {Path("specs"), Path()} & {Path(one) for one in own.manifests}:
-            plan.notes.append(f'first add "specs" to `manifests` in {PROJECT}')
-    elif _takes_configuration(file):
-        plan.files.append(
-            ScaffoldFile(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True)
-        )
+        if not {Path(place), Path()} & set(map(Path, own.manifests)):
+            plan.notes.append(f'first add "{place}" to `manifests` in {PROJECT}')
+    elif _takes_configuration(file, text):
+        plan.files.append(ScaffoldFile(PROJECT, f"\n{text}", "added [tool.quorate]", True))
     else:
-        plan.notes.append(f'first set tool.quorate.manifests = ["specs"] in {PROJECT}')
+        plan.notes.append(f'first set tool.quorate.manifests = ["{place}"] in {PROJECT}')
 
 
-def _takes_configuration(file: Path) -> bool:
+def _takes_configuration(file: Path, text: str) -> bool:
     """Return True if the table can be appended. An inline `tool = {...}` rules that out."""
     try:
-        table = toml.parse(file, f"{file.read_text(encoding='utf-8-sig')}\n{_CONFIGURATION}").value
+        table = toml.parse(file, f"{file.read_text(encoding='utf-8-sig')}\n{text}").value
     except ValueError:
         return False
     return table != read_table(file) and isinstance(table["tool"], dict)

@@ -18,7 +18,7 @@ from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....traces.display.events import SYSTEM, infer_event
-from .....traces.formatting import step_text
+from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
 
@@ -216,6 +216,9 @@ class LabelFollower:
 @lru_cache(1 << 12)
 def client(label: Label) -> str:
     """The node that takes a step. A step without one can overlap with any other."""
+    parameters = dict(label.parameters)
+    if "self" in parameters:  # a process of PlusCal, which may be a number or a string
+        return show(parameters["self"])
     return infer_event(label).target
 
 

@@ -123,6 +123,7 @@ FILES = {
     "Fence.tla": MODULE,
     "Fence.cfg": CONFIGURATION,
     "Careless.cfg": CONFIGURATION.replace("FALSE", "TRUE").replace("c1, c2", "x, y, z"),
+    "pyproject.toml": '[tool.quorate]\nmanifests = ["."]',
     "manifest.toml": MANIFEST,
     "fence_code.py": CODE,
     "fence_adapter.py": ADAPTER,

@@ -14,7 +14,7 @@ from quorate.tests.depth import sample, when_deep
 pytestmark = pytest.mark.usefixtures("project")
 
 TRANSITIONS = "conform", "Fence.tla", "--stages", "transitions"
-CI = "ci", "--manifest", "manifest.toml", "--stages", "transitions", "--workers", 1
+CI = "ci", "--stages", "transitions", "--workers", 1
 STEALS = "fence_code.py", "if self.holder is None", "if True"
 
 
