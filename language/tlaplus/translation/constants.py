@@ -83,11 +83,11 @@ def is_space(term: Term) -> bool:
     match term:
         case terms.Call(definition) if not definition.is_recursive:
             return is_space(definition.body)
-        case terms.Let():
+        case terms.Let() | terms.Binding(terms.Binder.IMAGE):
             return is_space(term.body)
         case terms.Record():
             return term.is_set
-        case terms.Builtin(r"\cup" | "\\", arguments):
+        case terms.Builtin(r"\cup" | "\\" | "UNION" | "set", arguments):
             return any(map(is_space, arguments))
         case terms.Builtin(name):
             return name in SPACES

@@ -5,7 +5,6 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
@@ -19,7 +18,7 @@ from .building.builder import YES, NotTranslatable, Undefined
 from .building.context import Context, identity
 from .building.symbolic import Known, Space, Symbolic
 from .constants import SPACES, Constants, is_space
-from .inference.shapes import BOOLEANS, Kind, kinds_of
+from .inference.shapes import BOOLEANS, Extent, Kind, kinds_of, sets_of
 from .inlining import Environment, Thunk, expanded, is_recursion, level_of, measure, resolved
 from .operations import functions, ordering, sequences, sets, spaces
 from .operations.equality import compared, equal
@@ -31,13 +30,16 @@ _LOGIC = frozenset(
     {"/\\", "\\/", "~", "=>", "<=>", "UNCHANGED", "ENABLED", "[]_", "<<>>_", "Assert", "PrintT"}
 )
 _FOLD_THEMSELVES = {"apply", "tuple", "set", "+", "-", *SPACES}
-_DEEPEST_GUESS = 12  # levels of a recursion
+_LEAST_GUESS = 3  # levels of a recursion
+_CONSTANT_LEVELS = 24  # further ones, where all arguments are constants
 
 
 class ExpressionTranslator(ABC):
     """Translates the expressions of one action or claim. `steps.py` knows the variables."""
 
-    def __init__(self, code: Context, constants: Constants) -> None:
+    def __init__(self, code: Context, constants: Constants, deepest_guess: int) -> None:
+        """A recursion is unfolded at most `deepest_guess` levels, and those of the hints."""
+        self.deepest_guess = deepest_guess
         self.code = code
         self.constants = constants
         self.is_primed = False
@@ -148,11 +150,11 @@ class ExpressionTranslator(ABC):
     def _recursion(self, key: Hashable, arguments: Sequence[Symbolic]) -> Iterator[None]:
         """Count one level of a recursion. The code traps below the last."""
         before = self._levels_left
-        steps = min(_DEEPEST_GUESS, max((measure(value.shape) for value in arguments), default=0))
-        left = before.get(key, steps + 1 + self.code.hints.depth)
+        steps = max([_LEAST_GUESS, *(measure(value.shape) for value in arguments)])
+        left = before.get(key, min(steps, self.deepest_guess) + 1 + self.code.hints.depth)
         # Constant arguments end the recursion while it is translated, or else it is too large.
         are_constant = all(isinstance(value, Known) for value in arguments)
-        if left <= (-_DEEPEST_GUESS if are_constant else 0):
+        if left <= (-_CONSTANT_LEVELS if are_constant else 0):
             raise Undefined
         self._levels_left = before | {key: left - 1}
         try:
@@ -293,7 +295,7 @@ class ExpressionTranslator(ABC):
             self.code.check(sets.is_member(self.code, key, domain))
             environment = self._with_key(term, rule.environment, key)
             parts = [environment[name] for bound in term.bounds for name in bound.names]
-            with self._recursion(term, [self._forced(part) for part in parts]):
+            with self._recursion(self._key(rule), [self._forced(part) for part in parts]):
                 return self.value(term.body, environment)
 
         return self.code.once((self._key(rule), identity(argument)), write)
@@ -420,8 +422,11 @@ class ExpressionTranslator(ABC):
         def contains(value: Symbolic) -> Expr:
             return loops.exists(code, lambda: sets.is_member(code, value, member()))
 
-        try:
-            whole = sets.generated(code, lambda: sets.drawn(code, member()))
-        except NotTranslatable:
-            return replace(spaces.infinite("this union", Kind.SET), contains=contains)
-        return Space(whole.shape, contains, partial(sets.drawn, code, whole))
+        def draw() -> Symbolic:
+            return sets.drawn(code, member())
+
+        block, example = code.nested(lambda: sets.shape_of(code.of_kind(member(), Kind.SET)))
+        if example is None:
+            return sets.generated(code, draw)
+        size = Extent(0, loops.most_rounds(block.statements) * example.size.high)
+        return Space(sets_of(example.element, size), contains, draw)

@@ -47,8 +47,10 @@ class _Unassigned(NotTranslatable):
 class StepTranslator(ExpressionTranslator):
     """Translates one action or claim."""
 
-    def __init__(self, code: Context, constants: Constants, read: Reader, frame: Frame) -> None:
-        super().__init__(code, constants)
+    def __init__(
+        self, code: Context, constants: Constants, read: Reader, frame: Frame, deepest_guess: int
+    ) -> None:
+        super().__init__(code, constants, deepest_guess)
         self.frame = frame
         self._read = read
         self._is_start = frame is Frame.START

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from pathlib import Path
+from typing import TypeVar
 
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ...base.kinds import Kind, SourceSpan
@@ -23,7 +23,7 @@ from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
 from .building import loops
-from .building.builder import Builder, NotTranslatable, Undefined
+from .building.builder import Builder, NotTranslatable, TooLarge, Undefined
 from .building.context import Context
 from .building.literals import any_value, literal
 from .building.symbolic import Symbolic
@@ -39,6 +39,9 @@ from .operations.functions import applied
 from .operations.stores import Place, store_all
 from .steps import Frame, StepTranslator, components
 
+T = TypeVar("T")
+
+_DEEPEST_GUESSES = 10, 4, 2  # levels of recursion, in successive attempts
 _MOST_ROUNDS = 10  # Shapes that still grow then, as those of trees do, are left to traps.
 
 
@@ -96,6 +99,7 @@ class _Translator:
         self._module = specification.module
         self._hints = hints
         self._constants = Constants(evaluator)
+        self._guesses: dict[Term, tuple[int, ...]] = {}
         self._sorts = _symmetric_sets(specification)
         self._values = ValueShapes(self._sorts)
         self._view = components(specification.view, {}) if specification.view else []
@@ -173,13 +177,18 @@ class _Translator:
 
     # Actions
 
-    @contextmanager
-    def _unit(self, term: Term, frame: Frame, body: _Body) -> Iterator[StepTranslator]:
-        """The translator of one action or claim."""
+    def _unit(self, term: Term, frame: Frame, write: Callable[[StepTranslator, _Body], T]) -> T:
+        """Translate one action or claim, with less recursion if it is too large otherwise."""
         code = Converter(self._values, self._module.order, self._hints)
+        body = _Body()
+        read = partial(self._read, code, body)
+        guesses = self._guesses.get(term, _DEEPEST_GUESSES)
         try:
-            yield StepTranslator(code, self._constants, partial(self._read, code, body), frame)
+            return write(StepTranslator(code, self._constants, read, frame, guesses[0]), body)
         except NotTranslatable as refusal:
+            if isinstance(refusal, TooLarge) and guesses[1:]:
+                self._guesses[term] = guesses[1:]
+                return self._unit(term, frame, write)
             spans = (span for span in refusal.spans if Path(span.file) in self._module.files)
             raise _refused(str(refusal), next(spans, term.span)) from None
         except RecursionError:
@@ -192,13 +201,14 @@ class _Translator:
         return code.computed(code.variable(type_of(shape), self._names[index], after=after), shape)
 
     def _body(self, term: Term, frame: Frame, cases: Cases | None = None) -> _Body:
-        body = _Body()
-        with self._unit(term, frame, body) as translator:
+        def write(translator: StepTranslator, body: _Body) -> _Body:
             end = partial(self._end_step, translator, body)
             environment = partial(_case_environment, translator.code, cases or Cases())
             block, _ = translator.code.nested(lambda: translator.step(term, environment(), end))
-        body.statements = tuple(block.statements)
-        return body
+            body.statements = tuple(block.statements)
+            return body
+
+        return self._unit(term, frame, write)
 
     def _end_step(self, translator: StepTranslator, body: _Body) -> None:
         code = translator.code
@@ -253,11 +263,13 @@ class _Translator:
         return tuple(var.name for var in self._module.variables if var.index not in shown)
 
     def _predicate(self, term: Term, cases: Cases) -> Expr:
-        with self._unit(term, Frame.CLAIM, _Body()) as translator:
+        def write(translator: StepTranslator, _: _Body) -> Expr:
             code = translator.code
             return loops.exists(
                 code, lambda: translator.truth(term, _case_environment(code, cases))
             )
+
+        return self._unit(term, Frame.CLAIM, write)
 
     def _constraint(self) -> Expr | None:
         tests = []

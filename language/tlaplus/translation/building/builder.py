@@ -19,7 +19,7 @@ T = TypeVar("T")
 YES = Const(BOOL, True)
 NO = Const(BOOL, False)
 
-MOST_NODES = 60_000
+MOST_NODES = 40_000
 """The size of one action or claim, at most."""
 _CHEAP = 12  # operations that are repeated rather than kept in a local
 _PATHS = {Op.FIELD, Op.NARROW, Op.GET, Op.AT}
@@ -42,6 +42,10 @@ class NotTranslatable(Exception):
         super().__init__(reason)
         self.spans: list[SourceSpan] = []
         """The terms around the construct, the innermost first."""
+
+
+class TooLarge(NotTranslatable):
+    """The code of one action or claim has more than `MOST_NODES` nodes."""
 
 
 @dataclass(eq=False)
@@ -112,10 +116,10 @@ class Builder:
         return expr
 
     def count_node(self) -> None:
-        """Raise NotTranslatable once the code is too large."""
+        """Raise TooLarge once the code is too large."""
         self._size += 1
         if self._size > MOST_NODES:
-            raise NotTranslatable("this is too large once all its definitions are written out")
+            raise TooLarge("this is too large once all its definitions are written out")
 
     def _cost(self, expr: Expr) -> int:
         if isinstance(expr, Const | Local | nodes.Var):

@@ -49,6 +49,10 @@ class Context(Builder, ABC):
     def fits(self, value: Symbolic, shape: Shape) -> Expr:
         """The condition that a value is one of a shape."""
 
+    @abstractmethod
+    def clash(self, left: Symbolic, right: Symbolic) -> Expr:
+        """The condition that it is an error to compare two values."""
+
     def known(self, value: Value) -> Known:
         """A constant."""
         return Known(self.shapes.of(value), value)

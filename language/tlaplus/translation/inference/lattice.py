@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, partial, reduce
+from itertools import product
 from typing import Any, NamedTuple
 
 from ...core.values import Boolean, Value, pairs_of
@@ -195,6 +196,27 @@ def may_overlap(left: Shape, right: Shape) -> bool:
     if isinstance(left, Records):
         return not isinstance(right, Records) and _absorbs(right, left)
     return isinstance(right, Records) and _absorbs(left, right)
+
+
+@cache
+def may_clash(left: Shape, right: Shape) -> bool:
+    """False if every value of one shape can be compared with every value of the other."""
+    if isinstance(left, Mixed) or isinstance(right, Mixed):
+        return any(may_clash(*pair) for pair in product(variants_of(left), variants_of(right)))
+    if kind_of(left) != kind_of(right):
+        return Kind.MODEL_VALUE not in (kind_of(left), kind_of(right))
+    match left, right:
+        case Sets(element), Sets(other):
+            return may_clash(element, other)
+        case Records(keys, values), Records(other_keys, others):
+            if keys == other_keys:
+                return any(map(may_clash, values, others))
+            return len(keys) == len(other_keys) and is_sequence(left) != is_sequence(right)
+    if kind_of(left) is not Kind.FUNCTION:
+        return False
+    ours = signature_of(left)
+    theirs = signature_of(right)
+    return may_clash(ours.key, theirs.key) or may_clash(ours.value, theirs.value)
 
 
 _Change = Callable[[Extent], Extent]

@@ -14,6 +14,7 @@ from ..building.literals import literal, tagged
 from ..building.symbolic import (
     Computed,
     Concatenated,
+    Interval,
     Known,
     Listed,
     Restricted,
@@ -39,10 +40,9 @@ from ..inference.shapes import (
     admits,
     count,
     is_scalar,
-    kinds_of,
     variants_of,
 )
-from . import sequences, sets
+from . import clashes, sequences, sets
 from .arithmetic import at_most, between
 from .equality import equal
 from .functions import applied, domain_of, fields_of, interval
@@ -168,7 +168,7 @@ class Converter(Context):
         if isinstance(value.shape, Records):
             items = [self.converted(item, shape.value) for item in fields_of(self, value).values()]
             return self.apply(type_of(shape), Op.SEQ, *items)
-        if not isinstance(sets.shape_of(domain).element, Integers):
+        if not isinstance(domain, Known | Interval):
             domain = interval(self, self.known(1), sets.size_of(self, domain))
         return sequences.gathered(
             self, shape, lambda: self._result(value, sets.drawn(self, domain), shape.value)
@@ -199,6 +199,10 @@ class Converter(Context):
             return self.apply(pair_of(shape), Op.RECORD, *parts)
 
         return loops.collect(self, type_of(shape), pair)
+
+    def clash(self, left: Symbolic, right: Symbolic) -> Expr:
+        """See `Context`."""
+        return clashes.clash(self, left, right)
 
     def fits(self, value: Symbolic, shape: Shape) -> Expr:
         """See `Context`."""
@@ -285,4 +289,4 @@ def _are_bits(shape: Sets, *operands: Symbolic) -> bool:
     """True if an operation on sets is best done on their bits."""
     are_finite = not any(map(sets.is_space, operands))
     fit = all(covers(shape, operand.shape) for operand in operands)
-    return sets.is_dense(shape) and len(kinds_of(shape.element)) == 1 and are_finite and fit
+    return sets.is_dense(shape) and are_finite and fit

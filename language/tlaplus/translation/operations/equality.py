@@ -16,7 +16,6 @@ from ..inference.shapes import (
     integers,
     is_scalar,
     kind_of,
-    kinds_of,
 )
 from .arithmetic import number
 
@@ -26,25 +25,10 @@ def compared(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     if isinstance(left, Fields) and isinstance(right, Fields):
         ours = left.fields
         theirs = right.fields
-        if ours.keys() != theirs.keys():
-            return NO
-        return code.every(code.order.sorted(ours), lambda k: compared(code, ours[k], theirs[k]))
-    if identity(left) != identity(right):
-        for kind in sorted(kinds_of(left.shape) - {Kind.MODEL_VALUE}):
-            others = kinds_of(right.shape) - {Kind.MODEL_VALUE, kind}
-            if others:
-                clash = [has_kind(code, left, frozenset({kind})), has_kind(code, right, others)]
-                code.check(code.negation(code.junction(Op.AND, clash)))
+        if ours.keys() == theirs.keys():
+            return code.every(code.order.sorted(ours), lambda k: compared(code, ours[k], theirs[k]))
+    code.check(code.negation(code.clash(left, right)))
     return equal(code, left, right)
-
-
-def has_kind(code: Context, value: Symbolic, kinds: frozenset[Kind]) -> Expr:
-    """The condition that a value is of one of some kinds."""
-    if kinds_of(value.shape) <= kinds:
-        return YES
-    if kinds_of(value.shape).isdisjoint(kinds):
-        return NO
-    return code.test_by_case(code.built(value), lambda case: has_kind(code, case, kinds))
 
 
 def is_comparable_as(value: Symbolic, kind: Kind) -> bool:

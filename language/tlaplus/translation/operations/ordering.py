@@ -7,11 +7,11 @@ from functools import partial
 
 from ....ir.nodes import Expr, Local, Op
 from ....ir.types import BOOL
-from ...core.values import Value, function_of
+from ...core.values import function_of
 from ..building import loops
 from ..building.builder import NO, YES, Undefined
 from ..building.context import Accumulator, Context
-from ..building.symbolic import Symbolic
+from ..building.symbolic import Known, Symbolic
 from ..inference.encoding import covers, option_of, type_of
 from ..inference.lattice import extrapolated, join, signature_of
 from ..inference.shapes import (
@@ -30,7 +30,7 @@ from ..inference.shapes import (
 from . import sequences, sets
 from .arithmetic import below
 from .equality import equal
-from .functions import applied, domain_of, field_of
+from .functions import applied, domain_of
 
 _EXACT_ROUNDS = 3  # of a fold, after which the growth of its result is extrapolated
 
@@ -56,62 +56,53 @@ def _precedes(code: Context, left: Symbolic, right: Symbolic) -> Expr:
         values = code.order.sorted({*values_in(ours), *values_in(theirs)})
         ranks = code.known(function_of((value, rank) for rank, value in enumerate(values)))
         return below(code, applied(code, ranks, left), applied(code, ranks, right))
-    if isinstance(ours, Records) and isinstance(theirs, Records):
-        if len(ours.keys) != len(theirs.keys):
-            return YES if len(ours.keys) < len(theirs.keys) else NO
-        keys = zip(code.order.sorted(ours.keys), code.order.sorted(theirs.keys), strict=True)
-        return _by_fields(code, left, right, list(keys))
+    if isinstance(left, Known) and isinstance(right, Known):
+        return YES if code.order.key(left.value) < code.order.key(right.value) else NO
     if isinstance(ours, Sets):
-        return _by_elements(code, left, right, lambda _: YES, lambda _: NO)
-
-    def at_key(test: Callable[[Context, Symbolic, Symbolic], Expr], key: Symbolic) -> Expr:
-        return test(code, applied(code, left, key), applied(code, right, key))
-
+        sizes = sets.size_of(code, left), sets.size_of(code, right)
+        return _unless_equal(code, *sizes, partial(_by_elements, code, left, right))
     domains = domain_of(code, left), domain_of(code, right)
-    return _by_elements(code, *domains, partial(at_key, equal), partial(at_key, precedes))
+    if isinstance(ours, Records):
+        keys = [code.known(key) for key in code.order.sorted(ours.keys)]
+        return _unless_equal(code, *domains, partial(_by_fields, code, left, right, keys))
+    return _unless_equal(code, *domains, partial(_by_results, code, left, right))
 
 
-def _by_fields(
-    code: Context, left: Symbolic, right: Symbolic, keys: Sequence[tuple[Value, Value]]
-) -> Expr:
+def _unless_equal(code: Context, left: Symbolic, right: Symbolic, tie: Callable[[], Expr]) -> Expr:
+    return code.select(BOOL, equal(code, left, right), tie, partial(precedes, code, left, right))
+
+
+def _by_fields(code: Context, left: Symbolic, right: Symbolic, keys: Sequence[Symbolic]) -> Expr:
     if not keys:
         return NO
-    ours, theirs = keys[0]
-    if ours != theirs:
-        return YES if code.order.key(ours) < code.order.key(theirs) else NO
-    fields = field_of(code, left, ours), field_of(code, right, ours)
-    rest = partial(_by_fields, code, left, right, keys[1:])
-    return code.select(BOOL, equal(code, *fields), rest, partial(precedes, code, *fields))
+    fields = applied(code, left, keys[0]), applied(code, right, keys[0])
+    return _unless_equal(code, *fields, partial(_by_fields, code, left, right, keys[1:]))
 
 
-def _by_elements(
-    code: Context,
-    left: Symbolic,
-    right: Symbolic,
-    agree: Callable[[Symbolic], Expr],
-    is_less: Callable[[Symbolic], Expr],
-) -> Expr:
-    """The smaller of two sets comes first. Else the least element at which they differ decides."""
+def _by_elements(code: Context, left: Symbolic, right: Symbolic) -> Expr:
+    """Of two sets of one size, the first has the least element that only one of them has."""
+    ours = sets.restricted(code, left, right, is_intersection=False)
+    theirs = sets.restricted(code, right, left, is_intersection=False)
+    return sets.any_of(code, ours, lambda x: sets.all_of(code, theirs, partial(precedes, code, x)))
 
-    def is_common(element: Symbolic) -> Expr:
-        return code.both(sets.is_member(code, element, left), partial(agree, element))
 
-    def decides(element: Symbolic) -> Expr:
-        def spoils(other: Symbolic) -> Expr:
-            is_earlier = precedes(code, other, element)
-            return code.both(is_earlier, lambda: code.negation(is_common(other)))
+def _by_results(code: Context, left: Symbolic, right: Symbolic) -> Expr:
+    """Of two functions with one domain, the first is less at the least key where they differ."""
 
-        is_shared = sets.is_member(code, element, right)
-        wins = code.select(BOOL, is_shared, partial(is_less, element), lambda: YES)
-        return code.both(wins, lambda: code.negation(sets.any_of(code, right, spoils)))
+    def differs(key: Symbolic) -> Expr:
+        return code.negation(equal(code, applied(code, left, key), applied(code, right, key)))
 
-    sizes = sets.size_of(code, left), sets.size_of(code, right)
-    tie = partial(sets.any_of, code, left, decides)
-    return code.select(BOOL, equal(code, *sizes), tie, partial(below, code, *sizes))
+    def is_less() -> Expr:
+        key = least(code, domain_of(code, left), differs)
+        return precedes(code, applied(code, left, key), applied(code, right, key))
+
+    return code.both(code.negation(equal(code, left, right)), is_less)
 
 
 def _is_drawn_in_order(code: Context, members: Symbolic) -> bool:
     element = sets.shape_of(members).element
+    if sets.is_space(members):
+        return False
     if isinstance(element, Atoms | Nodes):
         return list(element.members) == code.order.sorted(element.members)
     return isinstance(element, Integers | Booleans)
@@ -150,7 +141,7 @@ def least(code: Context, value: Symbolic, test: Callable[[Symbolic], Expr]) -> S
 
 def in_order(code: Context, value: Symbolic) -> Symbolic:
     """`SetToSeq(value)`, by insertion sort."""
-    members = sets.prepared(code, value)
+    members = sets.distinct(code, value)
     shape = sequences_of(sets.shape_of(members).element, sets.shape_of(members).size)
     if _is_drawn_in_order(code, members) or not isinstance(shape, Sequences):
         return sequences.in_any_order(code, members)

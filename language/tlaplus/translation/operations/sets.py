@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import combinations
 
 from ....ir import types
 from ....ir.nodes import Expr, Op
@@ -25,7 +26,7 @@ from ..building.symbolic import (
     United,
 )
 from ..inference.encoding import covers, shared, type_of
-from ..inference.lattice import join, join_all
+from ..inference.lattice import join, join_all, may_clash
 from ..inference.shapes import (
     BY_NAME,
     NOTHING,
@@ -35,11 +36,10 @@ from ..inference.shapes import (
     Sets,
     count,
     is_scalar,
-    kinds_of,
     sets_of,
 )
 from .arithmetic import between, number, plus
-from .equality import compared, equal, has_kind
+from .equality import compared, equal
 from .functions import drawn_key, has_key
 
 _FEW = 4  # constants that are compared one by one
@@ -71,13 +71,18 @@ def prepared(code: Context, value: Symbolic) -> Symbolic:
     return members
 
 
+def distinct(code: Context, value: Symbolic) -> Symbolic:
+    """A `prepared` set from which each element is drawn once."""
+    members = prepared(code, value)
+    return code.built(members) if is_space(members) else members
+
+
 def listed(code: Context, elements: Sequence[Symbolic]) -> Symbolic:
     """`{a, b, c}`."""
     element = join_all(value.shape for value in elements)
-    if len(kinds_of(element) - {Kind.MODEL_VALUE}) > 1:
-        for index, value in enumerate(elements):
-            for other in elements[:index]:
-                compared(code, value, other)
+    if may_clash(element, element):
+        for pair in combinations(elements, 2):
+            code.check(code.negation(code.clash(*pair)))
     constants = [value.value for value in elements if isinstance(value, Known)]
     if len(constants) == len(elements):
         return code.known(frozenset(constants))
@@ -95,6 +100,7 @@ def united(code: Context, left: Symbolic, right: Symbolic) -> Symbolic:
     """The union of two sets."""
     left = code.of_kind(left, Kind.SET)
     right = code.of_kind(right, Kind.SET)
+    _require_comparable(code, left, right)
     ours = shape_of(left)
     theirs = shape_of(right)
     shape = sets_of(join(ours.element, theirs.element), ours.size.plus(theirs.size))
@@ -107,6 +113,7 @@ def restricted(
     """The intersection or the difference of two sets."""
     left = code.of_kind(left, Kind.SET)
     right = prepared(code, right)
+    _require_comparable(code, left, right)
     if is_intersection and is_space(left):
         return Restricted(right.shape, right, left, is_intersection)
     return Restricted(left.shape, left, right, is_intersection)
@@ -119,11 +126,14 @@ def generated(code: Context, write: Callable[[], Symbolic], among: Sets | None =
         loops.emit_loop(code, block.statements)
         return code.known(frozenset())
     size = among.size if among else Extent(0, loops.most_rounds(block.statements))
-    return Generated(sets_of(element.shape, size), block, element, distinct=among is not None)
+    members = Generated(sets_of(element.shape, size), block, element, distinct=among is not None)
+    if among is None:
+        _require_comparable(code, members, members)
+    return members
 
 
 def drawn(code: Context, value: Symbolic) -> Symbolic:
-    """Choose an element of a set. Each comes up once."""
+    """Choose an element of a set. Each comes up once, unless the set `is_space`."""
     members = code.of_kind(value, Kind.SET)
     shape = shape_of(members)
     element = type_of(shape.element)
@@ -192,7 +202,7 @@ def is_member(code: Context, value: Symbolic, members: Symbolic) -> Expr:
             return code.both(is_inside, lambda: code.negation(is_member(code, value, right)))
         case Listed(_, elements):
             return code.some(elements, partial(compared, code, value))
-    _require_comparable(code, value, members)
+    _require_comparable(code, listed(code, [value]), members)
     match members:
         case Domain(_, function):
             return has_key(code, function, value)
@@ -203,13 +213,17 @@ def is_member(code: Context, value: Symbolic, members: Symbolic) -> Expr:
     return _contains(code, members, value)
 
 
-def _require_comparable(code: Context, value: Symbolic, members: Symbolic) -> None:
-    """Trap if a value has to be compared with an element of another kind."""
-    theirs = kinds_of(shape_of(members).element) - {Kind.MODEL_VALUE}
-    for kind in sorted(kinds_of(value.shape) - {Kind.MODEL_VALUE}):
-        if others := theirs - {kind}:
-            clashes = partial(any_of, code, members, partial(has_kind, code, kinds=others))
-            code.check(code.negation(code.both(has_kind(code, value, frozenset({kind})), clashes)))
+def have_clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:
+    """The condition that an element of one set cannot be compared with one of the other."""
+    if not may_clash(left.shape, right.shape):
+        return NO
+    right = prepared(code, right)
+    return any_of(code, left, lambda value: any_of(code, right, partial(code.clash, value)))
+
+
+def _require_comparable(code: Context, left: Symbolic, right: Symbolic) -> None:
+    if not (is_space(left) or is_space(right)):
+        code.check(code.negation(have_clash(code, left, right)))
 
 
 def _is_within(code: Context, members: Interval, value: Symbolic) -> Expr:
@@ -255,6 +269,7 @@ def is_subset(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     shape = shape_of(right)
     are_built = isinstance(left, Known | Computed) and isinstance(right, Computed)
     if are_built and is_dense(shape) and is_scalar(shape.element) and covers(shape, left.shape):
+        _require_comparable(code, left, right)
         operands = (code.converted(members, shape) for members in (left, right))
         return code.apply(BOOL, Op.SUBSET, *operands)
     return all_of(code, left, lambda value: is_member(code, value, right))
@@ -268,7 +283,7 @@ def size_of(code: Context, value: Symbolic) -> Symbolic:
         return code.known(len(members.value))
     if isinstance(members, Generated) and members.distinct:
         total = loops.tally(code, partial(code.include, members.block))
-    elif isinstance(members, Space | Interval | Domain | Restricted):
+    elif isinstance(members, Interval | Domain | Restricted) and not is_space(members):
         total = loops.tally(code, partial(drawn, code, members))
     else:
         total = code.apply(type_of(Integers(size)), Op.SIZE, _source(code, members))

@@ -170,7 +170,7 @@ def function_space(code: Context, domain: Symbolic, results: Symbolic) -> Space:
             for key in BY_NAME.sorted(domain.value):
                 function = extended(code, function, code.known(key), sets.drawn(code, results))
         else:
-            table = in_any_order(code, results)
+            table = in_any_order(code, sets.distinct(code, results))
 
             def extend(function: Symbolic, key: Symbolic, digit: Symbolic) -> Symbolic:
                 return extended(code, function, key, applied(code, table, plus(code, digit, 1)))
