@@ -65,10 +65,10 @@ def subject_of(
 
     Parameters in `set_` change the named instances, or else the first.
     """
-    if not (instances or any(map(_is_clean, model.instances))):
-        model = next(
-            (model.for_instance(e.name) for e in model.all_instances if _is_clean(e)), model
-        )
+    first = next(filter(_is_clean, model.all_instances), None)
+    if first and not (instances or any(map(_is_clean, model.instances))):
+        with suppress(UsageError):  # The user has named another configuration.
+            model = model.for_instance(first.name)
     clean = [entry for entry in model.instances if _is_clean(entry)]
     names: Sequence[str | None] = list(dict.fromkeys(instances))
     if not names and not set_:
@@ -83,6 +83,10 @@ def subject_of(
         resolve_settings(model, instance=entry.name) for entry in model.instances if not entry.flaws
     )
     settings = [with_defaults(model, chosen.parameters) for chosen in unflawed]
+    for entry in (entry for entry in model.all_instances if entry not in model.instances):
+        with suppress(UsageError, SpecErrors):  # Its configuration may be wrong, or ruled out.
+            theirs = with_defaults(model.for_instance(entry.name), entry.parameters)
+            settings.append({**cases[0].parameters, **theirs})
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
     bases = [entry for manifest in extended(model) for entry in manifest.instances]
