@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.language.base.diagnostics import Code, SpecErrors
+from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.tlaplus.core.values import TRUE, ModelValue
 from quorate.language.tlaplus.evaluation.evaluator import Evaluator
 from quorate.language.tlaplus.modules.finding import PATH_VARIABLE, text_of
@@ -62,7 +62,8 @@ def test_the_assumptions_of_the_tour_are_true():
 def test_tlc_agrees_with_the_tour(tmp_path):
     shutil.copytree(TOUR, tmp_path, dirs_exist_ok=True)
     cfg = tmp_path / "Tour.cfg"
-    cfg.write_text(cfg.read_text().replace("CHECK_DEADLOCK FALSE", ""))  # Old versions lack it.
+    text = cfg.read_text().replace("CHECK_DEADLOCK FALSE", "")  # TLC 2.15 lacks this, and tables.
+    cfg.write_text(text.replace("Table(1) = 10 Table(2)", "Table"))
     command = ["java", "-cp", os.path.abspath(TLC), "tlc2.TLC", "Tour.tla"]
     run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120)
     assert "No error has been found" in run.stdout, run.stdout
@@ -145,6 +146,12 @@ def test_a_likely_mistake_that_tlc_accepts_gets_a_warning(tmp_path, body, cfg, w
     write(tmp_path, Other="D == 1")
     (warning,) = read(tmp_path, body, cfg).warnings
     assert words in warning.message
+
+
+def test_numbers_have_bases_and_builtins_can_be_passed(tmp_path):
+    module = read(tmp_path, "Twice(Op(_, _), v) == Op(v, v)")
+    assert value(module, r"<<\b101, \o17, \hFf>>") == (5, 15, 255)
+    assert value(module, r"<<Twice(\cup, {1}), Twice(/\, TRUE)>>") == ({1}, TRUE)
 
 
 def test_each_keyword_fills_its_field(tmp_path):
@@ -241,4 +248,4 @@ def test_the_public_examples_are_read():
                 read_module(path, root / model["path"])
             except SpecErrors as errors:
                 refusals += errors.diagnostics
-    assert all(refusal.code is Code.IMPORT for refusal in refusals), refusals
+    assert refusals == []

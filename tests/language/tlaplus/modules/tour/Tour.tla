@@ -12,8 +12,7 @@ Twice(Op(_, _), v) == Op(v, v)
 Infix(_ ** _, v) == v ** 2
 ASSUME 1 ++ 2 ++ 3 = 123 /\ 1 \prec 2 /\ 1^+ = 2
 ASSUME Twice(+, 2) = 4 /\ Twice(LAMBDA p, q : p * q, 3) = 9 /\ Infix(-, 5) = 3
-ASSUME Twice(\cup, {1}) = {1} /\ Twice(/\, TRUE)
-ASSUME \b101 + \o17 + \hFf = 275 /\ -2^2 = -4 /\ 7 - 2 - 1 = 4 /\ -7 \div 2 = -3
+ASSUME -2^2 = -4 /\ 7 - 2 - 1 = 4 /\ -7 \div 2 = -3
 ASSUME ~(1 + 1) \in {3} /\ Len("\"\\") = 2
 ASSUME {1} \X {2} \X {3} = {<<1, 2, 3>>} /\ ({1} \X {2}) \X {3} = {<<<<1, 2>>, 3>>}
 ASSUME {p \in {1, 2} : p \in {2}} = {2} /\ {(N \in {p}) : p \in {3}} = {TRUE}
