@@ -7,7 +7,8 @@ therefore a lack of capacity, after which engines let the instance grow (`retrie
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Protocol, TypeVar
@@ -49,13 +50,15 @@ class Translator(Protocol):
 
 
 class Unforeseen(OutOfCapacity):
-    """A trap that only the translation has. `repeat` meets it, given an evaluator and `states`."""
+    """A trap that only the translation has, in the action, claim or fairness `subject`.
+
+    `repeat` meets it again, given an evaluator and the encoded `states`.
+    """
 
     def __init__(
-        self, trap: Trap, states: Sequence[MachineState], repeat: Callable[..., object]
+        self, subject: str, states: Sequence[MachineState], repeat: Callable[..., object]
     ) -> None:
-        super().__init__(Capacity(0, trap.subject), 1)
-        self.trap = trap
+        super().__init__(Capacity(0, subject), 1, subject)
         self.states = states
         self.repeat = repeat
 
@@ -95,8 +98,8 @@ class TranslatedInstance(Instance, ABC):
         return _ProvisionalEvaluator(self)
 
 
-def _first_trap(ends: Sequence[Any]) -> Trap | None:
-    return next((end for end in ends if isinstance(end, Trap)), None)
+def _has_trap(ends: Iterable[object]) -> bool:
+    return any(isinstance(end, Trap) for end in ends)
 
 
 class _ProvisionalEvaluator(IREvaluator):
@@ -109,16 +112,15 @@ class _ProvisionalEvaluator(IREvaluator):
 
     def initial_states(self) -> list[State | Trap]:
         found = super().initial_states()
-        trap = _first_trap(found)
-        if trap and not _first_trap(list(self._machine.initial_states())):
-            raise Unforeseen(trap, (), _ProvisionalEvaluator.initial_states)
+        if _has_trap(found) and not _has_trap(self._machine.initial_states()):
+            raise Unforeseen("", (), _ProvisionalEvaluator.initial_states)
         return found
 
     def successors(self, state: State) -> list[Transition]:
         found = super().successors(state)
-        trap = _first_trap([step.target for step in found])
-        if trap and not self._has_failing_step(self._decoded(state)):
-            raise Unforeseen(trap, [self._decoded(state)], _ProvisionalEvaluator.successors)
+        actions = [step.label.action for step in found if isinstance(step.target, Trap)]
+        if actions and not self._has_failing_step(self._decoded(state)):
+            raise Unforeseen(actions[0], [self._decoded(state)], _ProvisionalEvaluator.successors)
         return found
 
     def _has_failing_step(self, state: MachineState) -> bool:
@@ -148,7 +150,8 @@ class _ProvisionalEvaluator(IREvaluator):
 
         claim = self._machine.rules.claims[property_name]
         states = [state] if after is None else [state, after]
-        return self.answer(ask, partial(self._evaluate, claim.function, claim.cases), *states)
+        ask_machine = partial(self._evaluate, claim.function, claim.cases)
+        return self.answer(property_name, ask, ask_machine, *states)
 
     def demands(
         self, property_name: str, state: State, *, arguments: tuple[Value, ...] = ()
@@ -157,10 +160,11 @@ class _ProvisionalEvaluator(IREvaluator):
             return IREvaluator.demands(evaluator, property_name, state, arguments=arguments)
 
         claim = self._machine.rules.claims[property_name]
-        return self.answer(ask, partial(self._evaluate, claim.when, claim.cases), state)
+        ask_machine = partial(self._evaluate, claim.when, claim.cases)
+        return self.answer(property_name, ask, ask_machine, state)
 
     def allowed(self, state: State) -> bool:
-        return self.answer(IREvaluator.allowed, self._machine.allowed, state)
+        return self.answer("", IREvaluator.allowed, self._machine.allowed, state)
 
     def fairness_enabled(self, fairness_name: str, state: State) -> list[tuple[Value, ...]]:
         def ask(evaluator: IREvaluator, state: State) -> list[tuple[Value, ...]]:
@@ -168,7 +172,8 @@ class _ProvisionalEvaluator(IREvaluator):
 
         formula = self._machine.rules.fairness[fairness_name].formula
         assert formula is not None
-        return self.answer(ask, partial(self._evaluate, formula.enabled, formula.cases), state)
+        ask_machine = partial(self._evaluate, formula.enabled, formula.cases)
+        return self.answer(fairness_name, ask, ask_machine, state)
 
     def _evaluate(
         self, predicate: Predicate | None, cases: Sequence[Sequence[Any]], *states: MachineState
@@ -177,17 +182,15 @@ class _ProvisionalEvaluator(IREvaluator):
             self._machine.is_true(predicate, states, case)
 
     def answer(
-        self, ask: Callable[..., R], ask_machine: Callable[..., object], *states: State
+        self, name: str, ask: Callable[..., R], ask_machine: Callable[..., object], *states: State
     ) -> R:
         """The answer of the IR. Raises the machine's `Trapped`, or Unforeseen."""
-        try:
+        with suppress(Trapped):
             return ask(self, *states)
-        except Trapped as trapped:
-            trap = trapped.trap
 
         def repeat(evaluator: _ProvisionalEvaluator, *states: State) -> R:
-            return evaluator.answer(ask, ask_machine, *states)
+            return evaluator.answer(name, ask, ask_machine, *states)
 
         decoded = list(map(self._decoded, states))
         ask_machine(*decoded)
-        raise Unforeseen(trap, decoded, repeat)
+        raise Unforeseen(name, decoded, repeat)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Collection, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
@@ -70,14 +70,18 @@ class OutlineCheck:
         if self._compiled is None and (is_wanted or self.engine != EXPLORE):
             self._translate(())
         elif self._compiled is None:
-            try:
-                return self._plain(Pilot(self._translator.expected_seconds, self._end_pilot))
-            except _PilotEnds:
-                pass
+            with suppress(_PilotEnds):
+                return self._piloted()
         outcome = self._compiled and self._compiled_result(self._compiled)
         if isinstance(outcome, CheckResult):
             return outcome
         return replace(self._plain(), second_opinion=outcome)
+
+    def _piloted(self) -> CheckResult:
+        pilot = Pilot(self._translator.expected_seconds, self._end_pilot)
+        result = self._plain(pilot)
+        pilot.finish()
+        return result
 
     def _compiled_result(self, compiled: TranslatedInstance) -> CheckResult | SecondOpinion | None:
         from .search import CompiledSearch  # A small search needs none of its imports.

@@ -16,6 +16,7 @@ from ....checkers.specs.translated.comparison import TranslationCrossCheck
 from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ....language.instance import Instance
 from ....language.translated import TranslatedInstance
+from ....support.limits import Deadline
 from ....support.omissions import OmissionKind
 from ...catalog.registry import Model
 from ...catalog.settings import CheckSettings
@@ -99,8 +100,9 @@ class CompiledSearch:
         return results.with_progress(safety, whole, progress)
 
     def _run(self, settings: CheckSettings, limits: CheckLimits) -> CheckResult:
+        deadline = Deadline(limits.time_limit)
         result = answer(self.engine, self.model, self.compiled, settings, limits, quiet=self.quiet)
-        if result.at_capacity and self.engine == EXPLORE and not limits.time_limit:
+        if result.at_capacity and self.engine == EXPLORE and not deadline.is_over:
             raise SpecErrors([Diagnostic(Code.SIZE, result.reason, None)])
         return result
 

@@ -28,18 +28,28 @@ class Pilot:
         self._translate = translate
         self._began: float | None = None
         self._is_done = False
+        self._search: CPythonStateSearch | None = None
+
+    def finish(self) -> None:
+        """Translate after all if the search has run out of memory."""
+        if self._search and self._search.is_out_of_memory and not self._is_done:
+            self._hand_over(self._search)
+
+    def _hand_over(self, search: CPythonStateSearch) -> None:
+        self._is_done = True
+        self._translate(search.states[:: -1 - len(search.states) // _SAMPLE])
 
     def __call__(self, search: CPythonStateSearch) -> None:
         """Look at a search between two states."""
         if self._is_done or search.failures:
             return
+        self._search = search
         if self._began is None:  # The first steps also prepare their code.
             self._began = time.thread_time()
         spent = time.thread_time() - self._began
         is_deep = len(search.levels) >= DEEPEST
         if is_deep or (spent > _LEAST_SECONDS and self._is_long(search, spent)):
-            self._is_done = True
-            self._translate(search.states[:: -1 - len(search.states) // _SAMPLE])
+            self._hand_over(search)
 
     def _is_long(self, search: CPythonStateSearch, spent: float) -> bool:
         found = len(search.states)

@@ -123,9 +123,15 @@ class CompiledModule(TranslatedInstance):
                 self._become(grown, count)
                 return
         message = "a value or a recursion here keeps outgrowing the inferred bounds"
-        place = short.trap.place
-        span = SourceSpan(place.file, place.line, 1, place.line, 1) if place else None
-        raise SpecErrors([Diagnostic(Code.SUBSET, message, span)])
+        raise SpecErrors([Diagnostic(Code.SUBSET, message, self._span_of(short))])
+
+    def _span_of(self, short: Unforeseen) -> SourceSpan | None:
+        specification = self.inputs.specification
+        spans = {action.name: action.span for action in specification.actions}
+        spans |= {claim.name: claim.span for claim in specification.claims}
+        spans |= {fairness.name: fairness.span for fairness in specification.fairness}
+        unnamed = specification.constraint if short.states else specification.init
+        return spans.get(short.subject, unnamed.span if unnamed else None)
 
     def _gets_past(self, short: Unforeseen) -> bool:
         if not all(map(self.translation.admits, short.states)):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pickle
 from collections.abc import Collection, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -70,7 +71,8 @@ class ModuleTranslator:
         return TranslationInputs(self._instance, self._semantics, self._specification, self._keep)
 
     def _keep(self, compiled: CompiledModule, hints: bytes | None) -> None:
-        self._cache.write(self._exact_key, pickle.dumps((compiled.translation, compiled.hints)))
+        with suppress(RecursionError):  # A very deep IR is translated again next time.
+            self._cache.write(self._exact_key, pickle.dumps((compiled.translation, compiled.hints)))
         self._cache.write(self._key, hints or self._hints or b"{}")
 
     @cached_property

@@ -1,0 +1,285 @@
+"""A module gives the same answers when it is compiled, and the evaluator has the last word."""
+
+import contextlib
+import os
+from dataclasses import replace
+from unittest import mock
+
+import pytest
+
+from quorate import api
+from quorate.checkers.result import PropertyVerdict, Verdict
+from quorate.checkers.specs.explorer.distributed import actors
+from quorate.checkers.specs.translated import pilot
+from quorate.language.ir.nodes import Const
+from quorate.language.ir.types import BOOL
+from quorate.language.tlaplus.compiled import instance, samples, translator
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
+from quorate.support.ray import connection
+from quorate.tests.checkers.specs.explorer.store.small import squeeze
+from quorate.tests.checkers.specs.explorer.store.test_parts import Hosts
+from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.language.tlaplus.generated import specs
+from quorate.tests.support.ray.isolated import on_two_nodes
+
+QUEUE = r"""---- MODULE Queue ----
+EXTENDS Naturals, Sequences, TLC
+CONSTANTS Node, Most
+VARIABLES queue, sent
+vars == <<queue, sent>>
+Init == queue = <<>> /\ sent = 0
+Send(n) == /\ sent < Most /\ Len(queue) < 3
+           /\ queue' = Append(queue, [from |-> n, number |-> sent])
+           /\ sent' = sent + 1
+Take == queue # <<>> /\ queue' = Tail(queue) /\ UNCHANGED sent
+Next == Take \/ \E n \in Node : Send(n)
+Spec == Init /\ [][Next]_vars /\ WF_vars(Take)
+Short == Len(queue) <= 3
+Few == sent < 4
+Fails == sent < 4 \/ queue[4] = 0
+Asserts == Assert(sent < 4, "many")
+Drains == <>[](queue = <<>>)
+Ends == <>(sent = Most)
+Late == sent = 1 /\ [][sent' >= sent]_sent
+Unchecked == WF_vars(Next)
+Slow == Len(queue') < 3
+Pair == Len(queue) < 3
+Senders == [i \in DOMAIN queue |-> queue[i].from]
+Nodes == Permutations(Node)
+Rotation == LET a == CHOOSE n \in Node : TRUE
+                b == CHOOSE n \in Node \ {a} : TRUE
+                c == CHOOSE n \in Node \ {a, b} : TRUE
+            IN {a :> b @@ b :> c @@ c :> a}
+====
+"""
+
+
+@pytest.fixture(autouse=True)
+def _compiled(monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    monkeypatch.setattr(samples, "_STEPS", 60)
+    # The folder of compiled code outlives a test run, whose paths may come again.
+    kept = {}
+    files = "quorate.checkers.specs.translated.cache._path"
+    monkeypatch.setattr(files, lambda key: kept.setdefault(key, tmp_path / f"{len(kept)}.ir"))
+
+
+@pytest.fixture
+def translations(monkeypatch):
+    spy = mock.Mock(wraps=instance.translate)
+    monkeypatch.setattr(instance, "translate", spy)
+    return spy
+
+
+def queue(folder, statements="INVARIANT Short", most=5):
+    deadlock = "" if "CHECK_DEADLOCK" in statements else "CHECK_DEADLOCK FALSE"
+    constants = f"CONSTANTS Node = {{a, b, c}} Most = {most}"
+    (folder / "Queue.cfg").write_text(f"SPECIFICATION Spec {constants} {statements} {deadlock}")
+    (folder / "Queue.tla").write_text(QUEUE)
+    return folder / "Queue.tla"
+
+
+def checked(path, **options):
+    return api.check(str(path), **options).evidence.result
+
+
+def facts(result):
+    if result.violations:
+        traces = [found.trace for found in result.violations]
+        lengths = {len(trace) for trace in traces if trace and not trace.is_lasso}
+        return result.verdict, {found.property for found in result.violations}, lengths
+    return result.verdict, result.levels, list(result.properties.items()), set(result.omissions)
+
+
+def require_agreement(path, **options):
+    result = checked(path, **options)
+    assert result.engine == "explore", result.not_compiled or result.second_opinion
+    assert facts(result) == facts(checked(path, engine="python"))
+    return result
+
+
+@pytest.mark.parametrize(
+    "statements",
+    [
+        "INVARIANT Few SYMMETRY Nodes",
+        "INVARIANT Fails",
+        "PROPERTY Drains Ends SYMMETRY Nodes",
+        "INVARIANT Short PROPERTY Drains VIEW Senders SYMMETRY Nodes",
+        *when_deep(
+            "INVARIANT Asserts",
+            "CHECK_DEADLOCK TRUE",
+            "INVARIANT Pair ACTION_CONSTRAINT Slow",
+            "INVARIANT Short ACTION_CONSTRAINT Slow",
+            "PROPERTY Drains SYMMETRY Nodes",
+            "PROPERTY Drains Unchecked",
+            "PROPERTY Drains CONSTRAINT Few",
+        ),
+    ],
+)
+def test_both_engines_agree(statements, tmp_path):
+    require_agreement(queue(tmp_path, statements), confirm=by_depth("none", "all"))
+
+
+@pytest.mark.parametrize("seed", range(by_depth(1, 130)))
+def test_generated_modules(seed, tmp_path):
+    path = specs.spec(seed).write(tmp_path)
+    result = checked(path, confirm=by_depth("none", 0.2))
+    assert not (result.second_opinion and result.second_opinion.difference)
+    assert facts(result) == facts(checked(path, engine="python"))
+
+
+def test_a_counterexample_has_the_arguments_of_its_steps(tmp_path):
+    (violation,) = checked(queue(tmp_path, "INVARIANT Few SYMMETRY Nodes")).violations
+    assert [name for name, _ in violation.trace.labels[0].parameters] == ["n"]
+
+
+def test_a_claim_about_steps_judges_the_start(tmp_path):
+    (violation,) = checked(queue(tmp_path, "PROPERTY Late")).violations
+    assert (violation.property, len(violation.trace)) == ("Late", 1)
+
+
+def test_only_a_long_search_is_compiled(tmp_path, monkeypatch):
+    monkeypatch.delenv("QUORATE_COMPILE")
+    monkeypatch.setattr(pilot, "_LEAST_SECONDS", 0)
+    for seconds, engine in ((1e9, "python"), (0, "explore")):
+        monkeypatch.setattr(translator.ModuleTranslator, "expected_seconds", lambda _, s=seconds: s)
+        result = checked(queue(tmp_path))
+        assert (result.engine, result.not_compiled) == (engine, "")
+
+
+def test_types_widen_once_and_are_remembered(tmp_path, monkeypatch, translations):
+    monkeypatch.setattr(samples, "_RUN", 2)
+    path = queue(tmp_path, most=12)
+    require_agreement(path)
+    assert translations.call_count > 1
+    translations.reset_mock()
+    assert checked(path).engine == "explore"
+    assert translations.call_count == 0
+    path.write_text(QUEUE.replace("<= 3", "<= 3 /\\ sent < 12"))
+    assert checked(path).verdict is Verdict.VIOLATED
+    assert translations.call_count == 1
+
+
+def test_the_evaluator_takes_over_if_types_keep_growing(tmp_path, monkeypatch):
+    monkeypatch.setattr(samples, "_RUN", 2)
+    monkeypatch.setattr(instance, "MOST_TRANSLATIONS", 1)
+    result = checked(queue(tmp_path, most=12))
+    assert (result.engine, result.verdict) == ("python", Verdict.HOLDS)
+    assert "Queue.tla:" in result.not_compiled
+
+
+def test_a_refused_module_gets_its_verdict_and_the_line(tmp_path):
+    path = queue(tmp_path, "INVARIANT Few SYMMETRY Rotation")
+    result = checked(path)
+    assert result.verdict is Verdict.VIOLATED
+    assert "Queue.tla:25" in result.not_compiled
+    with pytest.raises(UsageError, match=r"--checkpoint needs a compiled spec.*Queue\.tla:25"):
+        checked(path, checkpoint=tmp_path / "saved")
+
+
+def test_a_failure_of_the_compiler_costs_no_verdict(tmp_path, monkeypatch, translations):
+    monkeypatch.delenv("QUORATE_COMPILE")
+    translations.side_effect = KeyError("lost")
+    result = checked(queue(tmp_path, "INVARIANT Few"), engine="swarm", runs=100)
+    assert result.verdict is Verdict.VIOLATED
+    assert "lost" in result.not_compiled
+
+
+def _claiming(ir, truth):
+    return replace(ir, properties=(replace(ir.properties[0], predicate=Const(BOOL, truth)),))
+
+
+def _without_steps(action):
+    return replace(action, body=())
+
+
+MISTRANSLATIONS = {
+    "step": (
+        "INVARIANT Short",
+        lambda ir: replace(ir, actions=tuple(map(_without_steps, ir.actions))),
+    ),
+    "start": ("INVARIANT Short", lambda ir: replace(ir, start=(*ir.start, *ir.actions[1].body))),
+    "false alarm": ("INVARIANT Short", lambda ir: _claiming(ir, False)),
+    "missed violation": ("INVARIANT Few", lambda ir: _claiming(ir, True)),
+    "constraint": ("CONSTRAINT Few", lambda ir: replace(ir, constraint=None)),
+    "view": ("VIEW Senders", lambda ir: replace(ir, hidden=ir.hidden[1:])),
+    "fairness": (
+        "PROPERTY Ends",
+        lambda ir: replace(ir, fairness=(replace(ir.fairness[0], step=ir.actions[1]),)),
+    ),
+}
+
+
+@pytest.mark.parametrize("name", sample(MISTRANSLATIONS, 3))
+def test_the_evaluator_overrules_a_wrong_translation(name, tmp_path, monkeypatch):
+    statements, spoil = MISTRANSLATIONS[name]
+    translate = instance.translate
+
+    def spoiled(*arguments):
+        translation = translate(*arguments)
+        return replace(translation, ir=spoil(translation.ir))
+
+    monkeypatch.setattr(instance, "translate", spoiled)
+    path = queue(tmp_path, statements)
+    result = checked(path, confirm="none" if name == "false alarm" else "all")
+    assert result.second_opinion.summary.startswith("the evaluator decides")
+    assert facts(result) == facts(checked(path, engine="python"))
+
+
+def test_a_right_translation_is_confirmed_everywhere(tmp_path):
+    result = checked(queue(tmp_path), confirm="all")
+    assert result.second_opinion.whole
+    assert result.second_opinion.states == result.distinct_states
+
+
+def test_workers_and_disk(tmp_path, monkeypatch):
+    squeeze(monkeypatch, most=16)
+    result = require_agreement(queue(tmp_path), workers=2)
+    assert result.workers == 2
+    assert result.disk_bytes
+
+
+def test_a_checkpoint_resumes_without_the_cache_and_with_other_hints(tmp_path, monkeypatch):
+    path = queue(tmp_path, most=12)
+    with monkeypatch.context() as patch:
+        patch.setattr(samples, "_RUN", 2)
+        assert checked(path, checkpoint=tmp_path / "saved", max_depth=3).resumable
+    for entry in tmp_path.glob("*.ir"):
+        entry.write_bytes(b"damaged")
+    require_agreement(path, resume=tmp_path / "saved")
+
+
+@on_two_nodes
+def _on_ray(folder):
+    with mock.patch.dict(os.environ, QUORATE_COMPILE="always"):
+        path = queue(folder, "INVARIANT Short VIEW Senders")
+        assert require_agreement(path, cluster="local", actors=2).exchanged_bytes
+
+
+@pytest.mark.parametrize("team", ["in this process", *when_deep("on Ray")])
+def test_a_cluster(team, tmp_path, monkeypatch):
+    if team == "on Ray":
+        _on_ray(tmp_path)
+        return
+    monkeypatch.setattr(connection, "connect", lambda _: contextlib.nullcontext())
+    monkeypatch.setattr(actors, "RayShardHosts", Hosts)
+    assert require_agreement(queue(tmp_path), cluster="local", actors=2).exchanged_bytes
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"engine": "swarm", "runs": 100},
+        {"engine": "bmc", "max_depth": 7},
+        *when_deep({"engine": "swarm", "runs": 100, "seeds": 2}),
+    ],
+)
+def test_other_engines(options, tmp_path):
+    result = checked(queue(tmp_path, "INVARIANT Few PROPERTY Drains VIEW Senders"), **options)
+    assert (result.engine, result.not_compiled) == (options["engine"], "")
+    assert result.second_opinion is not None
+    assert [(found.property, len(found.trace)) for found in result.violations] == [("Few", 6)]
+    assert result.properties["Drains"] is PropertyVerdict.INCONCLUSIVE
+    assert OmissionKind.UNJUDGED_PROPERTY.of("Drains") in result.omissions
