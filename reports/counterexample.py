@@ -310,6 +310,9 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
 def _changed_cell(name: str, before: Value, after: Value) -> FieldDiff:
     here = _elements(before)
     there = _elements(after)
+    if here is None and there is not None:  # The stepper needs the elements for later steps.
+        replaced = FieldDiff(name, (show(before),), (show(after),))
+        return EditedCell(name, replaced.left, there, elements=True, parts=(replaced,))
     fields = {name}
     if here is None or there is None:
         whole = FieldDiff(name, (show(before),), (show(after),))

@@ -28,7 +28,8 @@ function readGlossary(article, of) {
 function readTrace(article) {
   const table = article.querySelector("table.steps");
   const shared = article.closest("section").dataset; // most counterexamples have the same properties
-  const words = (name) => (table.dataset[name] ?? shared[name] ?? "").split("|").filter(Boolean);
+  const separator = /\|(?!->)/; // a record of TLA+ has bars too
+  const words = (name) => (table.dataset[name] ?? shared[name] ?? "").split(separator).filter(Boolean);
   return {
     id: article.id,
     variables: readGlossary(article, "variables"),

@@ -199,7 +199,7 @@ class InstanceReviewer:
         }
         unfair = (name for name, fair in result.fair_runs.items() if not fair)
         idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
-        found = [one for one in result.violations if not one.kind.startswith("sometimes")]
+        found = [one for one in result.violations if one.kind != "sometimes"]
         failed = {one.property: one.message for one in found if not _is_at_limit(one)}
         ir = instance.ir
         is_mutable = instance.compiled or variants is not None

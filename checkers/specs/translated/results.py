@@ -52,6 +52,11 @@ def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInsta
     """The result with the machine's own counterexamples. Raises InternalDisagreement."""
     if not result.violations:
         return result
+    unreached = tuple(found for found in result.violations if found.kind == "sometimes")
+    if unreached:  # A witness that no state satisfies has no run to confirm.
+        others = tuple(found for found in result.violations if found not in unreached)
+        result = confirmed(replace(result, violations=others), original, compiled)
+        return replace(result, violations=(*result.violations, *unreached))
     if all(found.trace and found.trace.is_lasso for found in result.violations):
         lassos = (_lasso(found, result.engine, original, compiled) for found in result.violations)
         return replace(result, violations=tuple(lassos))

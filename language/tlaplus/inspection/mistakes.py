@@ -19,6 +19,8 @@ _OTHER_OPERATORS = {
     "<=": ("<", "less, not less or equal"),
     ">": (">=", "greater or equal, not greater"),
     ">=": (">", "greater, not greater or equal"),
+    "=": ("#", "unequal, not equal"),
+    "#": ("=", "equal, not unequal"),
     "+": ("-", "minus, not plus"),
     "-": ("+", "plus, not minus"),
     "/\\": ("\\/", "one is enough of what all have to be"),
