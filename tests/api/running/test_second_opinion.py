@@ -11,7 +11,7 @@ import pytest
 from quorate.api.running import instances, second_opinion
 from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.second_opinion import comparison
+from quorate.checkers.specs.second_opinion import comparison, sampling
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.language import instantiate
 from quorate.language.cpython.views import ObjectViewFactory
@@ -378,7 +378,7 @@ def test_every_part_of_a_spec_is_compared(check, more, words):
 
 
 def test_random_runs_find_a_difference_below_the_first_levels(check, monkeypatch):
-    monkeypatch.setattr(comparison, "_BY_LEVELS", -1)
+    monkeypatch.setattr(sampling, "_BY_LEVELS", -1)
     found = check(AS_TUPLE + "claim: self.xs == [1]", "--json", "-").json["second_opinion"]
     assert (found["runs"], bool(found["difference"])) == (1, True)
 
