@@ -9,6 +9,7 @@ from typing import Any
 
 from ....language.evaluation.evaluator import IREvaluator
 from ....language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
+from ....language.semantics import SAFETY
 from ....language.translated import TranslatedInstance
 from ....language.values.domains import values_of
 from ....language.values.labels import Label, Trap, Trapped
@@ -186,7 +187,7 @@ class TranslationCrossCheck(CrossCheck):
                 own = partial(self._machine.is_true, parts[method], snapshots, case)
                 theirs = self._compiled.value(method, claim.name, states, number)
                 is_true = self._agreed(claim.name, own, theirs, at[-1])
-                self._failed |= is_true is False and not claim.kind.of_runs
+                self._failed |= is_true is False and claim.kind in SAFETY
 
     def _numbers_of(self, name: str) -> list[tuple[int, ...]]:
         """The arguments that stand for the cases of a claim or a fairness."""

@@ -8,13 +8,18 @@ from pathlib import Path
 import pytest
 
 from quorate import api
+from quorate.api.catalog.registry import find
+from quorate.api.judging.reviewing import subject_of
 from quorate.checkers.specs.review.result import ClaimStrength, FindingKind
+from quorate.checkers.specs.review.violations import CheckBudget
 from quorate.checkers.specs.stepping.navigator import StateNavigator
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.session import ExploreSession
+from quorate.language.inspection import premise_name
 from quorate.language.outline import inspector_of
 from quorate.language.tlaplus.instance import ModuleSource
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 
 from .modules import turns
 
@@ -77,6 +82,23 @@ def test_a_review_tells_tested_claims_from_empty_ones() -> None:
 def test_a_review_finds_a_claim_that_no_mutant_violates() -> None:
     model = turns("INIT Init NEXT Printing INVARIANT Trivial")
     assert api.review(model, time_limit=600).evidence.claims(ClaimStrength.EMPTY) == ["Trivial"]
+
+
+@pytest.mark.parametrize(("claim", "is_reached"), [("Second", True), ("Vacuous", False)])
+def test_compiled_code_looks_for_a_premise(
+    claim: str, is_reached: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    subject = subject_of(find(turns(f"INVARIANT {claim}")))
+    variants = subject.build({}, ()).variants()
+    assert variants is not None
+    assert subject.translating is not None
+    probed = variants.with_premises([claim])
+    effort = CheckBudget(1000, Deadline(600), 1)
+    result = subject.translating(
+        probed, [premise_name(claim)], effort, deadlock=False, symmetry=False
+    )
+    assert (result.engine, bool(result.witnesses)) == ("explore", is_reached)
 
 
 def test_a_review_raises_the_growing_constants() -> None:

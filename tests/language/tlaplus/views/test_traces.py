@@ -19,6 +19,7 @@ from quorate.language.tlaplus.public import PublicForm, exact_value
 from quorate.support.errors import UsageError
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.claims.verification import ClaimVerdict, verify_claim
+from quorate.traces.display.events import events_of, lanes
 from quorate.traces.display.printing import printed
 from quorate.traces.display.render import render_text
 from quorate.traces.formatting import readable, show, step_text
@@ -94,6 +95,14 @@ def test_a_trace_is_shown_in_tla_with_and_without_its_module() -> None:
         assert "busy (ann :> FALSE @@ bob :> FALSE) log <<>> lamp FALSE" in text
         assert 'busy[bob] FALSE → TRUE log[2] = [by |-> bob, note |-> "in"] (new)' in text
         assert "ann bob 1 ● │ Take(ann)" in text
+
+
+@pytest.mark.parametrize(
+    ("workers", "names"), [("{1, 2}", ["node 1", "node 2"]), ('{"a", "b"}', ['"a"', '"b"'])]
+)
+def test_numbers_and_strings_get_lifelines(workers: str, names: list[str]) -> None:
+    loaded = saved(turns("INVARIANT Alone", careful=False), parameters={"Worker": workers})
+    assert lanes(events_of(loaded.trace)) == names
 
 
 def test_the_false_conjunct_is_named() -> None:
