@@ -15,6 +15,8 @@ from .program import Mode, Program
 from .scopes import Operand, Phase, Scope, Thunk
 from .writer import listing
 
+NO_ARM = "no condition of this CASE is true, and it has no OTHER"
+
 _NEGATIONS = {"#": "=", r"\notin": r"\in"}
 _CONNECTIVES = frozenset(
     {"/\\", "\\/", "=>", "~", "UNCHANGED", "ENABLED", "[]_", "<<>>_", r"\cdot", *_NEGATIONS}
@@ -30,9 +32,6 @@ def built(name: str, source: Term, *arguments: Term) -> terms.Builtin:
 def later_arms(term: terms.Case) -> Term | None:
     """The result of a `CASE` whose first condition is false."""
     return terms.Case(term.arms[1:], term.other, term.span) if term.arms[1:] else term.other
-
-
-NO_ARM = "no condition of this CASE is true, and it has no OTHER"
 
 
 class ExpressionWriter(CallWriter):

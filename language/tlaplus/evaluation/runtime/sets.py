@@ -168,6 +168,9 @@ class _Union(LazySet):
     def is_finite(self) -> bool:
         return all(map(is_finite, self.parts))
 
+    def effort(self) -> float:
+        return sum(map(size_of, self.parts))
+
     def elements(self, of: Elements) -> Iterable[Value]:
         return of(self.whole())
 
@@ -199,9 +202,15 @@ class _Filtered(LazySet):
         return float(self.parts[0].effort())
 
     def elements(self, of: Elements) -> Iterable[Value]:
+        if self._whole is not None or isinstance(self.parts[0], _Union):
+            return of(self.whole())
         return filter(self._test, of(self.parts[0]))
 
     def collected(self) -> frozenset[Value]:
+        base = self.parts[0]
+        if isinstance(base, _Union):  # Its parts come in order for free, but their union does not.
+            kept = [buildable(filter(self._test, self._ordered(part))) for part in base.parts]
+            return frozenset(union_of_all(map(frozenset, kept)))
         return frozenset(buildable(self.elements(self._ordered)))
 
 

@@ -118,6 +118,7 @@ def test_an_expression_without_a_value_says_why(text, evaluator):
     "text",
     [
         "SUBSET SUBSET {1, 2}",
+        r"{s \in [1..2 -> 0..2] \cup [1..1 -> 0..2] : s[1] > 0}",
         '[{"early", "late"} -> SUBSET {0, 1}]',
         "[early : BOOLEAN, late : {Nil, 2, 1}]",
         r"((1..2) \X [0..1 -> BOOLEAN]) \cup {Nil}",
