@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
+from functools import lru_cache
 
 from .core.values import Function, ModelValue, Value
 
 _CONTAINERS = frozenset({frozenset, tuple, Function})
+_REMEMBERED = 1 << 14
 
 
 class _Images(dict[Value, int]):
@@ -38,6 +40,8 @@ class Orbits:
     def __init__(self, group: Sequence[Mapping[ModelValue, ModelValue]]) -> None:
         numbers: dict[Hashable, int] = {}
         self._images = [_Images(permutation, numbers) for permutation in ({}, *group)]
+        self._all = frozenset(range(len(self._images)))
+        self._best = lru_cache(_REMEMBERED)(self._with_least_image)
 
     def key(self, value: Value) -> Hashable:
         """The least image of a value, as numbers.
@@ -47,12 +51,15 @@ class Orbits:
         if type(value) is not tuple:
             return min(images[value] for images in self._images)
         sizes = [len(part) if type(part) in _CONTAINERS else 0 for part in value]
-        left = self._images
+        left = self._all
         for at in sorted(range(len(value)), key=sizes.__getitem__):
-            part = value[at]
-            numbers = [images[part] for images in left]
-            least = min(numbers)
-            left = [images for images, number in zip(left, numbers, strict=True) if number == least]
+            left = self._best(left, value[at])
             if len(left) == 1:
                 break
-        return tuple(map(left[0].__getitem__, value))
+        return tuple(map(self._images[min(left)].__getitem__, value))
+
+    def _with_least_image(self, permutations: frozenset[int], value: Value) -> frozenset[int]:
+        numbers = {at: self._images[at][value] for at in permutations}
+        least = min(numbers.values())
+        best = frozenset(at for at, number in numbers.items() if number == least)
+        return permutations if best == permutations else best
