@@ -44,6 +44,7 @@ from .loading import split_module
 from .locations import actions_in, declaration_in, place_of
 from .manifest import (
     DEADLOCK,
+    MANIFEST,
     InstanceEntry,
     Manifest,
     ManifestError,
@@ -537,6 +538,7 @@ def _parameter(attribute: Any) -> Parameter:
 
 __all__ = [
     "DEADLOCK",
+    "MANIFEST",
     "AdapterNeeded",
     "needs_adapter",
     "Model",

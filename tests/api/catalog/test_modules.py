@@ -147,7 +147,7 @@ def test_a_recorded_count_is_about_the_instance_as_it_is(quorate):
     assert "not as the manifest says" not in quorate("check", "lock", "--no-view").out
 
 
-def test_json_has_the_keys_of_a_class(quorate, check):
+def test_json_has_the_keys_of_a_class(quorate):
     Path("mutex.py").write_text(LOCK)
     for words in (["check", "--engine", "python"], ["list"]):
         ours, theirs = (
@@ -219,7 +219,7 @@ def test_a_wrong_manifest(check, old, new, message):
 def test_what_needs_a_class_says_so_in_one_line(quorate, check):
     trace = check("--cfg", "Hasty.cfg").json["violations"][0]["trace"]
     Path("history.jsonl").write_text("")
-    engines = set(ENGINES) - set(find("Lock.tla").engines)
+    engines = set(ENGINES) - {*find("Lock.tla").engines, "simulate", "stateful"}  # These run swarm.
     assert "prove" in engines
     commands = [f"check Lock.tla --engine {engine}" for engine in engines]
     commands += [
@@ -228,13 +228,14 @@ def test_what_needs_a_class_says_so_in_one_line(quorate, check):
     ]
     commands += [
         f"export {trace} --to tlc",
-        f"import {trace} --model Lock.tla",
+        "check Lock.tla --engine simulate --against code.py:adapter",
+        "check Lock.tla --engine stateful --against code.py:adapter",
         "histories history.jsonl --model Lock.tla",
     ]
     for command in commands:
         ran = quorate(*command.split())
         assert (ran.status, ran.out) == (2, ""), command
-        assert re.fullmatch(r".* needs a spec in Python, but .* is a TLA\+ module\n", ran.err)
+        assert re.fullmatch(r"error: .* a spec in Python.* Lock\.tla.*\n", ran.err)
 
 
 def test_functions_take_paths_and_read_the_files_anew():
