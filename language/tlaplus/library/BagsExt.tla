@@ -5,7 +5,8 @@ LOCAL INSTANCE Bags
 LOCAL INSTANCE Folds
 LOCAL INSTANCE QuorateLoops
 
-BagAdd(bag, item) == IF item \in DOMAIN bag THEN [bag EXCEPT ![item] = @ + 1] ELSE bag @@ (item :> 1)
+BagAdd(bag, item) ==
+    IF item \in DOMAIN bag THEN [bag EXCEPT ![item] = @ + 1] ELSE bag @@ (item :> 1)
 BagRemoveAll(bag, item) == [kept \in (DOMAIN bag) \ {item} |-> bag[kept]]
 
 BagRemove(bag, item) ==

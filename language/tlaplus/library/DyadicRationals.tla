@@ -21,5 +21,6 @@ Add(left, right) ==
     IN  IF left = Zero THEN right ELSE InLowestTerms(Top(left) + Top(right), bottom)
 
 PrettyPrint(fraction) ==
-    ToString(fraction.num) \o (IF fraction \in {Zero, One} THEN "" ELSE "/" \o ToString(fraction.den))
+    ToString(fraction.num)
+        \o (IF fraction \in {Zero, One} THEN "" ELSE "/" \o ToString(fraction.den))
 ====

@@ -10,7 +10,8 @@ CONSTANTS IOExec(_), IOEnvExec(_, _), IOExecTemplate(_, _), IOEnvExecTemplate(_,
 atoi(text) ==
     LET Digit(at) == CHOOSE digit \in 0..9 : ToString(digit) = SubSeq(text, at, at)
         From(first) ==
-            FoldLeft(LAMBDA sum, at : 10 * sum + Digit(at), Digit(first), SetToSeq((first + 1)..Len(text)))
+            FoldLeft(LAMBDA sum, at : 10 * sum + Digit(at), Digit(first),
+                     SetToSeq((first + 1)..Len(text)))
     IN  CASE SubSeq(text, 1, 1) = "-" -> -From(2)
           [] SubSeq(text, 1, 1) = "+" -> From(2)
           [] OTHER -> From(1)

@@ -18,7 +18,9 @@ IsStrictlyPartiallyOrderedUnder(Rel(_, _), items) ==
     IsIrreflexiveUnder(Rel, items) /\ IsTransitiveUnder(Rel, items)
 
 IsPartiallyOrderedUnder(Rel(_, _), items) ==
-    IsReflexiveUnder(Rel, items) /\ IsAntiSymmetricUnder(Rel, items) /\ IsTransitiveUnder(Rel, items)
+    /\ IsReflexiveUnder(Rel, items)
+    /\ IsAntiSymmetricUnder(Rel, items)
+    /\ IsTransitiveUnder(Rel, items)
 
 IsStrictlyTotallyOrderedUnder(Rel(_, _), items) ==
     ComparesAll(Rel, items) /\ IsStrictlyPartiallyOrderedUnder(Rel, items)
@@ -50,5 +52,6 @@ ReflexiveTransitiveClosure(table, items) ==
     TransitiveClosure([a, b \in items |-> a = b \/ table[a, b]], items)
 
 IsConnected(table, items) ==
-    LET closed == ReflexiveTransitiveClosure(table, items) IN \A pair \in DOMAIN closed : closed[pair]
+    LET closed == ReflexiveTransitiveClosure(table, items)
+    IN  \A pair \in DOMAIN closed : closed[pair]
 ====

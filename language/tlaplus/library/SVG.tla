@@ -14,7 +14,8 @@ LOCAL Shape(tag, numbers, style, text) ==
 
 LOCAL Box(x, y, width, height) == [x |-> x, y |-> y, width |-> width, height |-> height]
 
-Line(x1, y1, x2, y2, style) == Shape("line", [x1 |-> x1, y1 |-> y1, x2 |-> x2, y2 |-> y2], style, "")
+Line(x1, y1, x2, y2, style) ==
+    Shape("line", [x1 |-> x1, y1 |-> y1, x2 |-> x2, y2 |-> y2], style, "")
 Circle(x, y, radius, style) == Shape("circle", [cx |-> x, cy |-> y, r |-> radius], style, "")
 Rect(x, y, width, height, style) == Shape("rect", Box(x, y, width, height), style, "")
 Text(x, y, text, style) == Shape("text", [x |-> x, y |-> y], style, text)

@@ -24,7 +24,7 @@ FoldRightDomain(Step(_, _), items, start) == FoldRight(Step, Indices(items), sta
 
 \* It starts with the first part, because the parts may be strings.
 FlattenSeq(parts) ==
-    IF Len(parts) = 0 THEN <<>>
+    IF Len(parts) = 0 THEN parts
     ELSE FoldLeft(LAMBDA whole, part : whole \o part, Head(parts), Tail(parts))
 
 Zip(left, right) == [at \in 1..Min({Len(left), Len(right)}) |-> <<left[at], right[at]>>]
@@ -38,7 +38,8 @@ Interleave(left, right) ==
 \* Searches give an index in the whole sequence, or 0.
 
 SelectInSubSeq(items, first, last, Test(_)) ==
-    LET Tried(found, at) == IF found = 0 /\ Test(items[at + first - 1]) THEN at + first - 1 ELSE found
+    LET Tried(found, at) ==
+            IF found = 0 /\ Test(items[at + first - 1]) THEN at + first - 1 ELSE found
     IN  FoldLeftDomain(Tried, 0, SubSeq(items, first, last))
 
 SelectLastInSubSeq(items, first, last, Test(_)) ==

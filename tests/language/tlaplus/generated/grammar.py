@@ -41,6 +41,12 @@ class Source(NamedTuple):
         return path
 
 
+def lines_of(name):
+    """The lines of a file in this folder, without comments and empty ones."""
+    lines = Path(__file__).with_name(name).read_text(encoding="utf-8").splitlines()
+    return [line for line in lines if line and not line.startswith("#")]
+
+
 def module_text(name, lines, tags):
     """A module with the definitions that the rules of some tags need."""
     extended = f"{STANDARD}, {COMMUNITY}" if "community" in tags else STANDARD
@@ -69,10 +75,10 @@ class Rule(NamedTuple):
 @cache
 def all_rules():
     rules = []
-    for line in Path(__file__).with_name("rules.txt").read_text(encoding="utf-8").splitlines():
+    for line in lines_of("rules.txt"):
         if line.startswith("["):
             tags = frozenset(line.strip("[]").split())
-        elif line and not line.startswith("#"):
+        else:
             result, text = line.split(" :: ")
             before, _, rest = text.partition("(|")
             choices, _, after = rest.partition("|)")

@@ -8,6 +8,7 @@ from quorate.tests.language.tlaplus.generated.grammar import (
     CONSTANTS,
     Grammar,
     Source,
+    lines_of,
     module_text,
     parsed_type,
 )
@@ -210,3 +211,23 @@ def spec(seed, feature=None, *, community=False, depth=1):
         cfg += "CHECK_DEADLOCK FALSE\n"
     name = f"Generated{seed}"
     return Source(name, module_text(name, lines, tags), cfg)
+
+
+def corner_specs():
+    """The specs of `corner_specs.txt`."""
+    for index, line in enumerate(lines_of("corner_specs.txt")):
+        relation, *statements = line.split(" :: ")
+        lines = [
+            f"---- MODULE Corner{index} ----",
+            "EXTENDS Integers, TLC",
+            "VARIABLES x, y",
+            r"Turn == x' = (x + 1) % 3 /\ y' = y",
+            f"Next == {relation}",
+            r"Spec == x = 0 /\ y = 0 /\ [][Next]_<<x, y>> /\ WF_x(Next)",
+        ]
+        cfg = "SPECIFICATION Spec\n"
+        for statement in statements:
+            keyword, formula = statement.split(" ", 1)
+            lines.append(f"The{keyword.title()} == {formula}")
+            cfg += f"{keyword} The{keyword.title()}\n"
+        yield Source(f"Corner{index}", "\n".join([*lines, "====\n"]), cfg)

@@ -1,0 +1,73 @@
+"""The evaluator has TLC's values, errors, verdicts and counts on generated input."""
+
+import pytest
+
+from quorate.api import check
+from quorate.benchmarks.tlaplus.agreement import Agreement, compared
+from quorate.benchmarks.tlaplus.commands import answer_of_quorate
+from quorate.tests.depth import by_depth
+from quorate.tests.language.tlaplus.generated import oracle
+from quorate.tests.language.tlaplus.generated.expressions import (
+    expressions,
+    module_of,
+    values_by_evaluator,
+)
+from quorate.tests.language.tlaplus.generated.grammar import lines_of
+from quorate.tests.language.tlaplus.generated.sample import recorded_answers, recorded_values
+from quorate.tests.language.tlaplus.generated.specs import FEATURES, corner_specs, spec
+
+needs_tlc = pytest.mark.skipif(not oracle.IS_AVAILABLE, reason=oracle.HOW)
+RECORDED = recorded_answers()
+DEPARTURES = {
+    # We neither compare nor change infinite values.
+    "Nat = Nat": "error",
+    r"[[x \in Nat |-> x] EXCEPT ![2] = 9][2]": "error",
+    # TLC fails on these or is wrong about them. We give the value that TLA+ defines.
+    r"Nil \in SUBSET Nat": "FALSE",
+    r"(2 :> 1) \in Seq(Nat)": "FALSE",
+    r"<<1, 2>> \in UNION {[1..n -> Nat] : n \in 0..2}": "TRUE",
+    "IsFiniteSet(Seq({}))": "TRUE",
+}
+
+
+def assert_same_answer(source, expected, folder):
+    result = check(str(source.write(folder)), engine="python", workers=1, trace_dir=folder)
+    ours = answer_of_quorate(result.document())
+    assert compared(ours, expected) is Agreement.EQUAL, (source.name, ours, expected)
+
+
+def test_all_corners_are_recorded():
+    assert set(lines_of("corners.txt")) <= recorded_values().keys()
+    assert set(corner_specs()) <= RECORDED.keys()
+
+
+def test_expressions_have_the_recorded_values(tmp_path):
+    expected = recorded_values() | DEPARTURES
+    path = module_of("Values", expected, community=True).write(tmp_path)
+    assert dict(zip(expected, values_by_evaluator(path), strict=True)) == expected
+
+
+@pytest.mark.parametrize("source", RECORDED, ids=lambda source: source.name)
+def test_specs_have_the_recorded_answers(source, tmp_path):
+    assert_same_answer(source, RECORDED[source], tmp_path)
+
+
+@needs_tlc
+@pytest.mark.parametrize("depth", by_depth([0], [0, 1, 2]))
+def test_expressions_have_the_values_of_tlc(depth, tmp_path):
+    community = oracle.has_community_modules()
+    texts = [text for seed in range(6) for text in expressions(seed, depth, community=community)]
+    source = module_of("Values", texts, community=community)
+    ours = values_by_evaluator(source.write(tmp_path))
+    expected = oracle.values_by_tlc(source)
+    assert [case for case in zip(texts, ours, expected, strict=True) if case[1] != case[2]] == []
+
+
+@needs_tlc
+@pytest.mark.parametrize("batch", range(by_depth(1, 4)))
+def test_specs_have_the_answers_of_tlc(batch, tmp_path):
+    size = 2 * len(FEATURES)
+    community = batch % 2 == 1 and oracle.has_community_modules()
+    sources = [spec(1000 + batch * size + at, community=community) for at in range(size)]
+    for source, expected in zip(sources, oracle.answers_by_tlc(sources), strict=True):
+        assert_same_answer(source, expected, tmp_path)

@@ -1,0 +1,53 @@
+"""The benchmarks on modules count only equal answers as equal."""
+
+import json
+
+import pytest
+
+from quorate.benchmarks.tlaplus import agreement
+from quorate.benchmarks.tlaplus.agreement import Agreement, compared
+from quorate.benchmarks.tlaplus.commands import for_any_tlc
+from quorate.benchmarks.tlaplus.models import Answer, Outcome
+from quorate.tests.language.tlaplus.generated.grammar import Source
+
+FLIP = "---- MODULE Flip ----\nVARIABLE x\nInit == x = TRUE\nNext == x' = ~x\n====\n"
+
+
+@pytest.mark.parametrize(
+    ("ours", "expected"),
+    [
+        (Answer(Outcome.SUCCESS, 5), Agreement.EQUAL),
+        (Answer(Outcome.SUCCESS, 4), Agreement.DIFFERENT),
+        (Answer(Outcome.SAFETY, 5), Agreement.DIFFERENT),
+        (Answer(Outcome.INCONCLUSIVE, 4), Agreement.UNANSWERED),
+        (Answer(Outcome.INCONCLUSIVE, 5), Agreement.EQUAL_STATES),
+        (Answer(Outcome.INCONCLUSIVE, 6), Agreement.DIFFERENT),
+        (Answer(Outcome.TIMEOUT), Agreement.UNANSWERED),
+        (Answer(Outcome.CRASHED), Agreement.DIFFERENT),
+    ],
+)
+def test_answers_beside_a_success(ours, expected):
+    assert compared(ours, Answer(Outcome.SUCCESS, 5)) is expected
+
+
+@pytest.mark.parametrize(("comment", "expected"), [("", ["-deadlock"]), ("\\* ", [])])
+def test_the_old_tlc_gets_an_option_for_deadlock(comment, expected):
+    cfg, options = for_any_tlc(f'CONSTANT Mark = "(*"\n{comment}CHECK_DEADLOCK FALSE (* why *)')
+    assert cfg.strip() == 'CONSTANT Mark = "(*"'
+    assert options == expected
+
+
+def test_a_count_that_differs_from_the_manifest_fails(tmp_path, capsys):
+    folder = tmp_path / "specifications" / "flip"
+    folder.mkdir(parents=True)
+    Source("Flip", FLIP, "INIT Init NEXT Next").write(folder)
+    model = {
+        "path": "specifications/flip/Flip.cfg",
+        "mode": "exhaustive search",
+        "result": "success",
+        "distinctStates": 3,
+    }
+    module = {"path": "specifications/flip/Flip.tla", "models": [model]}
+    (folder / "manifest.json").write_text(json.dumps({"modules": [module]}))
+    assert agreement.main([str(tmp_path), "--engine", "python"]) == 1
+    assert "flip/Flip: DIFFERENT: success, 2 states" in capsys.readouterr().out
