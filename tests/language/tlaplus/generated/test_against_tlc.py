@@ -22,6 +22,9 @@ DEPARTURES = {
     # We neither compare nor change infinite values.
     "Nat = Nat": "error",
     r"[[x \in Nat |-> x] EXCEPT ![2] = 9][2]": "error",
+    # TLC's order depends on how the bag was built, and on the name of a parameter in its IOUtils.
+    "FoldBag(Append, <<>>, 2 :> 2 @@ 1 :> 1)": "[1:1,2:2,3:2]",
+    'Listed({"gnu", "value"})': '[1:"gnu",2:"value"]',
     # TLC fails on these or is wrong about them. We give the value that TLA+ defines.
     r"Nil \in SUBSET Nat": "FALSE",
     r"(2 :> 1) \in Seq(Nat)": "FALSE",
