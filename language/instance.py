@@ -134,15 +134,21 @@ class Instance:
         """True for an outline that has a `translator`."""
         return False
 
+    @property
+    def is_translation(self) -> bool:
+        """True for what a `translator` gives. Its counterexamples are confirmed on the outline."""
+        return False
+
     def translator(
         self,
         properties: Sequence[str] | None,
         cache: TranslationCache,
         *,
-        exhaustive: bool = False,
+        view: bool = False,
+        fairness: bool = False,
         symmetry: bool = False,
     ) -> Translator:
-        """The source of compiled code for one search. Only an `exhaustive` one uses reductions."""
+        """The source of compiled code for one search, which can use these parts of the spec."""
         raise NotImplementedError
 
     def own_observable(self) -> ObservableSemantics | None:

@@ -84,6 +84,11 @@ class TranslatedInstance(Instance, ABC):
         """Keep the translation and, if the search `has_ended`, its hints for an edited spec."""
 
     @property
+    def is_translation(self) -> bool:
+        """See `Instance`."""
+        return True
+
+    @property
     def provisional(self) -> bool:
         """See `Instance`."""
         return True

@@ -47,7 +47,7 @@ class SpeedupAdvisor:
 
     def __call__(self, figures: SearchProgress) -> Iterator[str]:
         """Yield the advice that has become known since the last call. It never waits."""
-        if self._instance.spec is None:  # Trials and the analysis of symmetry need a class.
+        if self._instance.is_translation:  # Trials and the analysis of symmetry need a class.
             return
         if self._untried is None:
             self._untried = list(self._lower())

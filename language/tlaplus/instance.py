@@ -169,7 +169,8 @@ class ModuleInstance(Instance):
         properties: Sequence[str] | None,
         cache: TranslationCache,
         *,
-        exhaustive: bool = False,
+        view: bool = False,
+        fairness: bool = False,
         symmetry: bool = False,
     ) -> Translator:
         """See `Instance`."""
@@ -177,7 +178,9 @@ class ModuleInstance(Instance):
 
         semantics = self.evaluator()
         assert isinstance(semantics, ModuleSemantics)
-        part = restricted(self.specification, properties, exhaustive=exhaustive, symmetry=symmetry)
+        part = restricted(
+            self.specification, properties, view=view, fairness=fairness, symmetry=symmetry
+        )
         return ModuleTranslator(self, semantics, part, cache)
 
     def with_claims_of(self, other: ConfiguredModule) -> ModuleInstance:

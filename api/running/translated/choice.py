@@ -54,8 +54,9 @@ class OutlineCheck:
         self._translator = self.instance.translator(
             self.settings.properties,
             TranslationFiles(),
-            exhaustive=self.engine == EXPLORE,
-            symmetry=bool(self.settings.symmetry),
+            view=self.engine == EXPLORE,
+            fairness=self.engine != SWARM,
+            symmetry=self.engine == EXPLORE and bool(self.settings.symmetry),
         )
         self._compiled: TranslatedInstance | None = None
         self._obstacle: CompilerObstacle | None = None

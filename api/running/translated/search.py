@@ -112,7 +112,7 @@ class CompiledSearch:
         wanted = [name for name in machine.rules.claims if asked is None or name in asked]
         left = [name for name in wanted if name not in self._names]
         if self.engine != EXPLORE:
-            result = results.left_open(result, left, f"only --engine {EXPLORE} judges its fairness")
+            result = results.left_open(result, left, "this engine cannot judge its fairness")
             result = result.omitting(*OmissionKind.UNJUDGED_PROPERTY.each(left))
             return results.completed(result, machine, asked)
         is_reduced = bool(self.settings.symmetry) and not result.symmetry_obstacles

@@ -250,7 +250,7 @@ class _Attempts:
         try:
             before = self._instance.ir
             self._instance.grow(short)
-            if self._instance.spec is None and not has_same_shapes(before, self._instance.ir):
+            if self._instance.is_translation and not has_same_shapes(before, self._instance.ir):
                 self._last.growth.begins_anew(short)
                 return self._first_code()  # The stored states mean nothing to the new IR.
             grown = self._following(widths_after_growth(compiled, search.findings))

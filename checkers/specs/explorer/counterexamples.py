@@ -19,6 +19,7 @@ from ....language.values.labels import Trap
 from ....traces.trace import Trace
 from ...result import MAY_LIE_BEYOND, Violation
 from ..confirmation import Matches, ReferenceRun, TraceConfirmer
+from .bfs.search import initial_states
 from .compiled import CompiledCheck
 from .threads.workers import Words
 
@@ -147,10 +148,19 @@ class TraceBuilder:
         if length:
             begun = ReferenceRun(known.states[:length], known.labels[: length - 1])
             run = self._confirmed.extended(begun, wanted)
+        elif self._compiled.instance.is_translation:  # It may have millions of initial states.
+            run = self._confirmed.extended(ReferenceRun((self._start_for(path[0]),)), wanted[1:])
         else:
             run = self._confirmed.follow(wanted)
         self._followed.append((tuple(path), run))
         return run
+
+    def _start_for(self, words: Words) -> State:
+        """An initial state of compiled code that has the same representative."""
+        compiled = self._compiled
+        starts, _ = initial_states(compiled.native.addresses["initial"], compiled.native.words)
+        wanted = compiled.canonical(words)
+        return compiled.unpack(next(own for own in starts if compiled.canonical(own) == wanted))
 
     def _stands_for(self, words: Words) -> Matches:
         compiled = self._compiled

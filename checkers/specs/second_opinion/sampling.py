@@ -61,6 +61,10 @@ class CrossCheck(ABC):
     def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
         """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
 
+    def _starts_of(self, wanted: Sequence[State]) -> list[StatePair]:
+        """Initial states, at least those with which some runs of the compiled spec begin."""
+        return self._starts()
+
     def _has_failed(self) -> bool:
         return self._failed
 
@@ -94,7 +98,8 @@ class CrossCheck(ABC):
         done: list[ShortestRun] = []
 
         def work() -> None:
-            starts, after = self._starts(), dict[tuple[MachineState, str], list[StatePair]]()
+            starts = self._starts_of([run.states[0] for run in runs])
+            after: dict[tuple[MachineState, str], list[StatePair]] = {}
             for run in runs:
                 visits = starts
                 for state, action in zip(run.states, run.actions, strict=True):
@@ -139,7 +144,7 @@ class CrossCheck(ABC):
     def _follow(self, trace: Trace, end: float) -> list[StatePair]:
         """Return the states one step after a trace. A lasso is followed twice around its loop."""
         again = trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso
-        visits = self._starts()
+        visits = self._starts_of(trace.states[:1])
         for state in map(self._compiled.numbered, trace.states + again):
             if time.thread_time() > end:
                 raise CrossCheckUnavailable("there was no time for all of the counterexample")

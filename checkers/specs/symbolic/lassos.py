@@ -11,13 +11,14 @@ fair lasso satisfies this, and the unfair one does not.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
 import z3
 
-from ....language.ir.nodes import Property, PropertyKind
+from ....language.ir.nodes import Fairness, Property, PropertyKind
 from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
+from ....language.semantics import FairnessSemantics
 from ....language.values.core import State
 from ....support.limits import Deadline
 from ....support.plurals import counted
@@ -47,12 +48,19 @@ class LivenessFormulas:
             for case in cases(item, formulas.system.types.universe)
         ]
         self.once = formulas.predicate(item.once, steps=False) if item.once else _TRUE
+        self._fairness_traps = [
+            (bits.both(formulas.constraint.holds, condition), trap)
+            for name, step in formulas.fair_steps.items()
+            if name in item.fairness
+            for condition, trap in step.endings
+        ]
 
     @property
     def of_a_state(self) -> SmtPredicate:
         """The claim as a state can break it: only by leaving a predicate without a value."""
         predicates = (self.once, *(one for case in self.cases for one in case))
-        return SmtPredicate(True, tuple(trap for one in predicates for trap in one.traps))
+        traps = (trap for predicate in predicates for trap in predicate.traps)
+        return SmtPredicate(True, (*traps, *self._fairness_traps))
 
 
 @dataclass
@@ -121,10 +129,13 @@ class LassoSearch:
             loop = [z3.is_true(model.eval(one, True)) for one in self._in_loop.values()].index(True)
             trace = replace(confirmed.trace(run, item.name, item.kind.value), loop=loop)
             told = judge_lasso(trace, confirmed.evaluator, self._ir, confirmed.instance.universe)
-            if told.neglected is None:
+            if told.answer:
                 return confirmed.lasso(run, loop, item)
-            due = obligations_met(assumed_fairness(self._ir, item), told.neglected[1])
             states = dict.fromkeys(run.states[loop:])
+            fairness = assumed_fairness(self._ir, item)
+            due = self._enabled_steps(fairness, states)
+            if told.neglected is not None:
+                due += obligations_met(fairness, told.neglected[1])
             if not sum(self._learn(obligation, state) for obligation in due for state in states):
                 raise confirmed.disagreement(f"a lasso is fair, but {told.reason}", run.last)
 
@@ -187,6 +198,19 @@ class LassoSearch:
 
     # --- Fairness ---
 
+    def _enabled_steps(
+        self, fairness: Iterable[Fairness], states: Collection[State]
+    ) -> list[FairnessObligation]:
+        """The obligations of each fairness with a `step` that some states enable."""
+        semantics = self._confirmed.evaluator
+        found = []
+        for assumed in (assumed for assumed in fairness if assumed.step is not None):
+            assert isinstance(semantics, FairnessSemantics)
+            for state in states:
+                enabled = semantics.fairness_enabled(assumed.name, state)
+                found += [FairnessObligation(assumed, "", case) for case in enabled]
+        return list(dict.fromkeys(found))
+
     def _fair(self, obligation: FairnessObligation, last: int) -> Bit:
         known = self._known[obligation]
         enabled = bits.some(known.enabling)
@@ -228,11 +252,16 @@ class LassoSearch:
         formulas, fairness = self._formulas, obligation.fairness
         constant = formulas.system.types.constant
         actions = (obligation.action,) if obligation.action else fairness.actions
-        for step, leads in zip(formulas.steps, formulas.transitions, strict=True):
+        ways = list(zip(formulas.steps, formulas.transitions, strict=True))
+        if fairness.step is not None:
+            step = formulas.fair_steps[fairness.name]
+            arrives = formulas.system.is_state(step.target, formulas.after)
+            ways = [(step, bits.both(step.enabled, arrives))]
+        for step, leads in ways:
             assert step.action is not None
-            if step.action.name in actions:
+            if step.action.name in actions or fairness.step:
                 types = {one.name: one.type for one in step.action.parameters}
-                names = types if fairness.per is None else fairness.per
+                names = types if fairness.per is None or fairness.step else fairness.per
                 given = bits.every(
                     compare.equal(step.parameters[name], constant(value, types[name]))
                     for name, value in zip(names, obligation.values, strict=True)

@@ -18,7 +18,7 @@ from ....language.values.labels import Trap
 from ....support.limits import Deadline
 from . import bits
 from .bits import Bit
-from .names import named
+from .names import added, named
 from .system import SmtPredicate, SmtTransition, SmtTransitionSystem, SymbolicState
 from .terms import applications
 
@@ -58,6 +58,17 @@ class TransitionUnrolling:
     def judged(self, item: Property) -> SmtPredicate:
         """The predicate of a property over `x`, or over the step from `x` to `y`."""
         return self.predicate(item.predicate, steps=item.kind.of_steps)
+
+    @cached_property
+    def fair_steps(self) -> dict[str, SmtTransition]:
+        """The `step` of each fairness that has one, out of `x`."""
+        return {
+            fairness.name: self.system.step(
+                fairness.step, self.before, added(named("i", fairness.name), "fair")
+            )
+            for fairness in self.system.ir.fairness
+            if fairness.step is not None
+        }
 
     @cached_property
     def transitions(self) -> tuple[Bit, ...]:

@@ -11,6 +11,7 @@ from ....language.evaluation.evaluator import IREvaluator
 from ....language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
 from ....language.semantics import SAFETY
 from ....language.translated import TranslatedInstance
+from ....language.values.core import State
 from ....language.values.domains import values_of
 from ....language.values.labels import Label, Trap, Trapped
 from ....traces.formatting import step_text
@@ -95,6 +96,10 @@ class TranslationCrossCheck(CrossCheck):
             raise SemanticsMismatch(f"at the start, the step fails only {self._side}")
         self._require_same(own, theirs, "at the start")
         return found
+
+    def _starts_of(self, wanted: Sequence[State]) -> list[StatePair]:
+        numbered = map(self._compiled.numbered, wanted)
+        return [StatePair(self._decoded(numbers), numbers) for numbers in numbered]
 
     def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
         followed = []

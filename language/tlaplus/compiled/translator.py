@@ -96,22 +96,27 @@ class ModuleTranslator:
 
 
 def restricted(
-    specification: Specification, names: Collection[str] | None, *, exhaustive: bool, symmetry: bool
+    specification: Specification,
+    names: Collection[str] | None,
+    *,
+    view: bool,
+    fairness: bool,
+    symmetry: bool,
 ) -> Specification:
     """The parts that a search needs. Others cannot keep the module from being compiled.
 
-    Progress is left out under a view, and where an engine would have to judge fairness by labels.
+    Progress is left out under a view, and if the search cannot judge its fairness.
     """
     claims = [claim for claim in specification.claims if names is None or claim.name in names]
-    if specification.view if exhaustive else specification.fairness:
+    if (specification.view and view) or (specification.fairness and not fairness):
         claims = [claim for claim in claims if not claim.kind.of_runs]
     needs_fairness = any(claim.kind.of_runs for claim in claims)
     return replace(
         specification,
         claims=tuple(claims),
         fairness=specification.fairness if needs_fairness else (),
-        symmetry=specification.symmetry if exhaustive and symmetry else (),
-        view=specification.view if exhaustive else None,
+        symmetry=specification.symmetry if symmetry else (),
+        view=specification.view if view else None,
     )
 
 

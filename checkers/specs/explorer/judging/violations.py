@@ -124,7 +124,7 @@ class ViolationReporter:
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self.verdicts.add(assertions.failure(trace))
             return
-        if self.compiled.instance.provisional and self.compiled.instance.spec is None:
+        if self.compiled.instance.is_translation:
             self._evaluate_properties(finding)
         level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
         path = self._path(finding.before, level)

@@ -57,7 +57,7 @@ class RememberedRoom:
         text = json.dumps(stored_room(instance, widths)).encode()
         if self._path and (entry := _digest(text) + b"\n" + text) != self._known:
             write(self._path, entry)
-            if instance.spec is None and instance.ir is not self._first_ir:
+            if instance.is_translation and instance.ir is not self._first_ir:
                 write(self._path_for(instance), entry)  # The next search begins with this IR.
 
 

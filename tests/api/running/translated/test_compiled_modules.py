@@ -90,7 +90,8 @@ def facts(result):
         traces = [found.trace for found in result.violations]
         lengths = {len(trace) for trace in traces if trace and not trace.is_lasso}
         return result.verdict, {found.property for found in result.violations}, lengths
-    return result.verdict, result.levels, list(result.properties.items()), set(result.omissions)
+    omissions = {(omission.kind, omission.subject) for omission in result.omissions}
+    return result.verdict, result.levels, list(result.properties.items()), omissions
 
 
 def require_agreement(path, **options):
@@ -282,4 +283,5 @@ def test_other_engines(options, tmp_path):
     assert result.second_opinion is not None
     assert [(found.property, len(found.trace)) for found in result.violations] == [("Few", 6)]
     assert result.properties["Drains"] is PropertyVerdict.INCONCLUSIVE
-    assert OmissionKind.UNJUDGED_PROPERTY.of("Drains") in result.omissions
+    is_left_out = OmissionKind.UNJUDGED_PROPERTY.of("Drains") in result.omissions
+    assert is_left_out == (result.engine == "swarm")

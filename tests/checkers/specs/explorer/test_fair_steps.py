@@ -7,6 +7,7 @@ import pytest
 
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic import bmc
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
@@ -55,7 +56,7 @@ def is_fair(loop, edges, obligations, word):
     return True
 
 
-@pytest.mark.parametrize("seed", range(by_depth(8, 200)))
+@pytest.mark.parametrize("seed", range(by_depth(6, 80)))
 def test_generated_graphs(seed):
     chance = Random(seed)
     word = chance.choice(["weak", "strong"])
@@ -68,8 +69,12 @@ def test_generated_graphs(seed):
     if any(GOAL not in loop for loop in fair):
         expected = Verdict.VIOLATED
     fair_step = f"(if (eq case 0) {steps(obligations[0])} {steps(obligations[1])})"
-    result = explore(instance(edges, fair_step, word))
+    subject = instance(edges, fair_step, word)
+    result = explore(subject)
     assert (result.verdict, result.distinct_states) == (expected, len(reached(0, edges)))
+    depth = max((len(violation.trace) for violation in result.violations), default=4)
+    bounded = bmc.search(subject, max_depth=depth, cross_check=False)
+    assert bool(bounded.violations) == (expected is Verdict.VIOLATED)
 
 
 def test_a_step_without_a_value_is_an_error():

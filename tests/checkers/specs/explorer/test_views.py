@@ -82,7 +82,9 @@ def plain_levels(subject, depth):
 def test_the_first_state_stands_for_its_view(seed):
     ir = random_spec(seed)
     hidden = tuple(variable.name for variable in ir.variables[seed % 2 :: 2])
-    subject = Instance.from_ir(replace(ir, hidden=hidden, properties=(), constraint=None))
+    subject = Instance.from_ir(
+        replace(ir, hidden=hidden, properties=(), refinements=(), constraint=None)
+    )
     expected = plain_levels(subject, 4)
     assert explore(subject, max_depth=4, workers=1).levels[: len(expected)] == expected
 
