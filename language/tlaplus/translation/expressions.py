@@ -16,7 +16,7 @@ from ..core.uses import Level
 from .building import loops
 from .building.builder import YES, NotTranslatable, Undefined
 from .building.context import Context, identity
-from .building.symbolic import Known, Space, Symbolic
+from .building.symbolic import Generated, Known, Space, Symbolic, Tabulated
 from .constants import SPACES, Constants, is_space
 from .inference.shapes import BOOLEANS, Extent, Kind, kinds_of, sets_of
 from .inlining import Environment, Thunk, expanded, is_recursion, level_of, measure, resolved
@@ -128,21 +128,27 @@ class ExpressionTranslator(ABC):
         """Translate what a call, a parameter or a `LET` stands for."""
         inner = expanded(term, environment)
         assert inner is not None
-        if not (isinstance(term, terms.Call) and is_recursion(term)):
+        if not isinstance(term, terms.Call):
             return translate(inner.term, inner.environment)
+        if not is_recursion(term):
+            if term.definition.library:  # Its loops would evaluate an argument in every round.
+                for name in filter(lambda name: not name.arity, term.definition.parameters):
+                    self._passed(inner.environment[name], (Generated, Tabulated))
+            return translate(inner.term, inner.environment)
+        # Otherwise each level would repeat the work of all levels before it.
         given = (inner.environment[name] for name in term.definition.parameters if not name.arity)
-        arguments = [value for meaning in given if (value := self._passed(meaning))]
+        arguments = [value for meaning in given if (value := self._passed(meaning, (Symbolic,)))]
         with self._recursion(term.definition, arguments):
             return translate(inner.term, inner.environment)
 
-    def _passed(self, meaning: Symbolic | Thunk) -> Symbolic | None:
-        """Build the argument of a recursive call, or else each level would repeat all before it."""
+    def _passed(self, meaning: Symbolic | Thunk, built: tuple[type, ...]) -> Symbolic | None:
+        """Evaluate an argument before its call, and build it if it is of some classes."""
         if isinstance(meaning, Symbolic):
             return meaning
         if level_of(self.constants.uses, meaning) > Level.STATE:
             return None
         value = self._forced(meaning)
-        if not sets.is_space(value):
+        if isinstance(value, built) and not sets.is_space(value):
             value = self.code.block.facts[self._key(meaning)] = self.code.built(value)
         return value
 
