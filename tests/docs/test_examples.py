@@ -66,3 +66,25 @@ def test_every_patch_fits_the_code(name, tmp_path):
     assert patches
     for patch in patches:
         planted(EXAMPLES / name, patch.stem, tmp_path / patch.stem)
+
+
+LEDGER_MISTAKES = {
+    "journal_rewritten_in_place": "crashes",
+    "folder_not_synced": "crashes",
+    "replays_whole_journal": "transitions",
+    "funds_checked_before_lock": "overlaps",
+    "lines_sorted_as_text": "larger",
+}
+
+
+@pytest.mark.parametrize("name", ["ledger"])
+@pytest.mark.parametrize("mistake", sample(LEDGER_MISTAKES, 1))
+def test_a_mistake_against_a_module_shows_in_its_stage(name, mistake, quorate, tmp_path):
+    spec = planted(EXAMPLES / name, mistake, tmp_path) / "Ledger.tla"
+    stage = LEDGER_MISTAKES[mistake]
+    stages = ",".join({"transitions", stage})
+    ran = quorate(
+        "conform", spec, "--stages", stages, "--time-limit", 900, "--workers", 1, "--json", "-"
+    )
+    assert ran.status == 1, ran
+    assert ran.json["stage"] == stage

@@ -91,7 +91,7 @@ class _Suspect:
         is_given = failure.has_begin and any(map(self._has, parts_of(failure.run.states[0])))
         if self.name in self.shrunk.sizes.numbers:
             return not self._is_read()
-        if lower is None or is_given:
+        if lower is None or is_given or self._is_told_by_states(lower):
             return False
         left = failure.run.labels[self._fitting(failure.run, lower) :]
         if len(left) > 1 or self._is_read():
@@ -100,6 +100,22 @@ class _Suspect:
             return True
         adds = self._counts_nodes or left[0].kind in (Kind.REQUEST, Kind.INTERNAL)
         return failure.declines and adds and not self._is_exceeded(plans[:_RUNS], lower)
+
+    def _is_told_by_states(self, lower: Instance) -> bool:
+        """True if the adapter learns of a declared size from the start, or from a step's choice."""
+        failure = self.shrunk.failure
+        instance = self.shrunk.instance
+        if instance.declared_sizes() is None:
+            return False
+        run = failure.run
+        if run.states[0] not in lower.evaluator().initial_states():
+            return failure.has_begin
+        for label, before, after in zip(run.labels, run.states, run.states[1:], strict=False):
+            fewer = {step.target for step in lower.evaluator().taken(before, label)}
+            if after not in fewer:
+                every = {step.target for step in instance.evaluator().taken(before, label)}
+                return bool(fewer) and fewer < every and not failure.declines
+        return False
 
     def _fitting(self, run: SpecRun, lower: Instance) -> int:
         """The number of steps at the start of a run that need no more than the lower value."""

@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import pairwise
 from operator import eq
 
 from .....language.declare.computed import parts_of
@@ -17,6 +18,7 @@ from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....support.limits import Deadline
 from .....support.shrinking import shrink
+from .....traces.differences import differences
 from .drawing import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
@@ -26,17 +28,25 @@ _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instan
 
 
 def followed(
-    instance: Instance, run: SpecRun, chance: random.Random | None = None, *, is_pile: bool = False
+    instance: Instance,
+    run: SpecRun,
+    chance: random.Random | None = None,
+    *,
+    is_pile: bool = False,
+    labels: Sequence[Label] | None = None,
 ) -> SpecRun:
     """Take the steps of a run, perhaps of another size, from the initial state most like its own.
 
     A step that is not possible is left out. With `chance`, a similar one stands for it,
     and in a run that `is_pile` preferably one that the run does not have yet.
-    The result has no states if the spec fails on the way.
+    The result has no states if the spec fails on the way. `labels` selects some of its steps.
     """
     with suppress(SpecFailed, CapacityLimitReached):
         return with_capacity(
-            instance, lambda: _followed(InterpretedStepper(instance), run, chance, is_pile=is_pile)
+            instance,
+            lambda: _followed(
+                InterpretedStepper(instance), run, chance, is_pile=is_pile, labels=labels
+            ),
         )
     return SpecRun(())
 
@@ -47,19 +57,24 @@ def _followed(
     chance: random.Random | None,
     *,
     is_pile: bool = False,
+    labels: Sequence[Label] | None = None,
 ) -> SpecRun:
     def likeness(start: State) -> int:
         return sum(map(eq, start, run.states[0])) if run.states else 0
 
     states = sorted(stepper.starts(), key=likeness, reverse=True)[:1]
     taken: list[Label] = []
-    for label in run.labels if states else ():
+    labels = run.labels if labels is None else labels
+    ends = dict(zip(map(id, run.labels), pairwise(run.states), strict=False))
+    for label in labels if states else ():
         same = _sound(stepper.moves_as(states[-1], label))
+        if same[1:] and id(label) in ends:  # A label of a module does not tell its choices.
+            same.sort(key=partial(_unlikeness, ends[id(label)], states[-1]))
         if chance and not same:
             moves = _sound(stepper.moves(states[-1], stepper.actions.index(label.action)))
             same = sorted(moves, key=partial(_distance, label, chance))
             if is_pile:
-                used = {*run.labels, *taken}
+                used = {*labels, *taken}
                 same = [move for move in same if move.arguments not in used] or same
         for move in same[:1]:
             taken.append(stepper.label(states[-1], move))
@@ -69,6 +84,17 @@ def _followed(
 
 def _sound(moves: list[Move]) -> list[Move]:
     return [move for move in moves if not isinstance(move.target, Trap)]
+
+
+def _unlikeness(ends: tuple[State, State], state: State, move: Move) -> tuple[int, int]:
+    """A measure that is low for a step that changes the same places as another, and alike."""
+    wanted = _changes(*ends)
+    found = _changes(state, move.target)
+    return len(wanted.keys() ^ found.keys()), len(wanted.items() ^ found.items())
+
+
+def _changes(before: State, after: State) -> dict[str, tuple[str, ...]]:
+    return {change.field: change.right for change in differences(tuple(before), tuple(after), "")}
 
 
 def _distance(label: Label, chance: random.Random, move: Move) -> float:
@@ -164,14 +190,13 @@ class FailureShrinker:
         last = self.failure
         if instance is None:
             return False
-        steps = last.run._replace(labels=tuple(labels))
-        run = followed(instance, steps, chance, is_pile=bool(size.threshold))
+        run = followed(instance, last.run, chance, is_pile=bool(size.threshold), labels=labels)
         wanted = last.divergence.label
         if not run.states or (
             wanted and all(label.action != wanted.action for label in run.labels)
         ):
             return False
-        attempt = tuple(size.parameters.values()), run.labels
+        attempt = tuple(size.parameters.values()), run.labels, run.states[-1]
         if attempt in self._tried:
             return False
         self._tried.add(attempt)

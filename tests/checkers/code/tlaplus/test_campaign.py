@@ -72,6 +72,7 @@ def test_code_need_not_keep_the_bounds_of_the_model(quorate, bound):
     ran = quorate(*TRANSITIONS, "--beyond", "-v")
     assert ran.status == 0, ran
     assert ("constraint" in ran.out) or bound == "guard"
+    assert ("22 transitions" in ran.out) or bound == "guard"
 
 
 def test_a_guard_that_is_no_bound_must_be_kept(quorate):
@@ -143,3 +144,54 @@ def test_init_writes_an_instance_for_each_configuration_and_an_adapter_that_runs
     ran = quorate("conform", "Fence.tla")
     assert ran.status == 2
     assert "call your code for Acquire here" in ran.out + ran.err
+
+
+COUNTER = """
+---- MODULE Counter ----
+EXTENDS Naturals
+CONSTANTS N, MaxSteps
+VARIABLES cells, x, steps
+Init == cells = {cells} /\\ x = 0 /\\ steps = 0
+Next == x' {choice} /\\ steps' = steps + 1 /\\ UNCHANGED cells
+Few == steps <= MaxSteps
+====
+"""
+COUNTER_ADAPTER = """
+from quorate.harness import Control
+
+class Adapter:
+    control = Control.IN_PROCESS
+    def start(self, parameters, flaws): return Adapter()
+    def begin(self, initial): self.x, self.cells = 0, initial["cells"]
+    def apply(self, label, before, after): self.x = {code}
+    def project(self): return dict(x=self.x)
+    def close(self): pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("cells", "choice", "code", "found"),
+    [
+        ("0", r"\in {x, x + 1}", 'after["x"] % 4', "at step 4, Next"),
+        *when_deep(
+            ("0", r"\in 1..N", 'after["x"] % 3', "with N=3"),
+            ("1..N", "= N", "len(self.cells) % 3", "with N=3"),
+        ),
+    ],
+)
+def test_a_mistake_that_no_label_shows_is_not_taken_for_a_fixed_size(
+    quorate, monkeypatch, cells, choice, code, found
+):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=8")
+    files = {
+        "Counter.tla": COUNTER.format(cells=cells, choice=choice),
+        "Counter.cfg": "INIT Init NEXT Next CONSTANTS N = 2 MaxSteps = 1 CONSTRAINT Few",
+    }
+    for name, text in files.items():
+        Path(name).write_text(text, encoding="utf-8")
+    quorate("init", "Counter.tla")
+    change("Counter.manifest.toml", "# grow", "grow")
+    Path("counter_adapter.py").write_text(COUNTER_ADAPTER.format(code=code), encoding="utf-8")
+    ran = quorate("conform", "Counter.tla")
+    assert ran.status == 1, ran.out
+    assert found in ran.out
