@@ -224,6 +224,10 @@ class Model(abc.ABC):
         del failing, implementation
         return ()
 
+    def without_symmetry(self) -> Model:
+        """The model for single runs, which may have too many nodes to list their permutations."""
+        return self
+
     def without_view(self) -> Model:
         """The model that tells states apart by all their variables. Raises UsageError."""
         raise UsageError(f"--no-view is for a TLA+ module, which {self.name} is not")

@@ -188,6 +188,10 @@ class ModuleModel(Model):
         _require_file(file)
         return _name(path, file)
 
+    def without_symmetry(self) -> ModuleModel:
+        """See `Model`."""
+        return replace(self, source=replace(self.source, uses_symmetry=False))
+
     def without_view(self) -> ModuleModel:
         """See `Model`."""
         return replace(self, source=replace(self.source, uses_view=False))

@@ -112,7 +112,7 @@ def validate(
     arguments.require_whole(0, window=window, max_unlogged=max_unlogged)
     arguments.require_whole(max_states=max_states)
     arguments.require_seconds(time_limit=time_limit)
-    named = arguments.model_of(model, cfg)
+    named = arguments.model_of(model, cfg).without_symmetry()
     layer, settings = select_layer(
         named if instance else named.for_code(),
         instance,

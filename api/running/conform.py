@@ -389,12 +389,13 @@ def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
     instances = [small.explored.graph.instance for small in chosen]
     flaws = chosen[0].settings.flaws
     built = runnable if all(instance.compiled for instance in instances) else under_python
+    unreduced = model.without_symmetry()
 
     def make(parameters: Mapping[str, Setting]) -> Instance:
         for instance in instances:
             if stored(instance.parameters) == parameters:
                 return instance
-        return built(model, parameters, flaws)
+        return built(unreduced, parameters, flaws)
 
     claims = () if flaws else _shared_claims(model, chosen)
     return InstanceFamily(model.name, make, claims)

@@ -87,7 +87,7 @@ def load(
             f"{path}: this is a run of free nodes, not of a spec: repeat it with `quorate "
             "replay --against NODES`, or draw it with `quorate export --to mermaid`"
         )
-    known = model_of(document, model, anywhere=anywhere)
+    known = model_of(document, model, anywhere=anywhere).without_symmetry()
     for flaw in header.flaws:
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")

@@ -46,6 +46,7 @@ class ModuleSource:
     kinds: Mapping[str, Kind] = field(default_factory=dict)
     growing: tuple[str, ...] = ()
     uses_view: bool = True
+    uses_symmetry: bool = True
 
     def __reduce__(self) -> tuple[Any, ...]:
         return ModuleSource, tuple(getattr(self, each.name) for each in fields(self))
@@ -128,6 +129,8 @@ class ModuleSource:
         module = (
             read_module(self.path, self.cfg, texts, self.search_path) if texts else self._configured
         )
+        if not self.uses_symmetry:
+            module = replace(module, symmetry=None)
         evaluator = Evaluator(module)
         specification = specification_of(module, evaluator)
         if not self.uses_view:

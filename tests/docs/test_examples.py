@@ -79,7 +79,10 @@ LEDGER_MISTAKES = {
 
 @pytest.mark.parametrize("name", ["ledger"])
 @pytest.mark.parametrize("mistake", sample(LEDGER_MISTAKES, 1))
-def test_a_mistake_against_a_module_shows_in_its_stage(name, mistake, quorate, tmp_path):
+def test_a_mistake_against_a_module_shows_in_its_stage(
+    name, mistake, quorate, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("crashes=30", ","))
     spec = planted(EXAMPLES / name, mistake, tmp_path) / "Ledger.tla"
     stage = LEDGER_MISTAKES[mistake]
     stages = ",".join({"transitions", stage})

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 
 from ....language.base.kinds import TrapKind
@@ -78,7 +78,7 @@ class InterpretedActions(CompiledActions):
 class InterpretedSearch(LogMatchSearch):
     """A search that knows of no symmetry, and of no events that commute."""
 
-    steps: InterpretedActions = field()
+    steps: InterpretedActions
 
     def symmetry(self) -> NodeSymmetry:
         """The symmetry in which all nodes keep their names."""

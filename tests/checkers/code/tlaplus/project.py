@@ -23,7 +23,6 @@ Issued == \A c \in Clients : known[c] <= token /\ holder \in Clients \cup {Nil}
 NoTheft == [][holder = Nil \/ holder' \in {holder, Nil}]_vars
 Unused == token = 0
 Freed == []<>(holder = Nil)
-Never == FALSE /\ UNCHANGED vars
 Few == token <= MaxToken
 FewSteps == token' <= MaxToken
 ====

@@ -113,7 +113,7 @@ def test_a_run_of_the_correct_design_is_no_mistake(quorate):
     assert "a limit of the protocol" in replayed(quorate)
 
 
-@pytest.mark.parametrize("is_claimed", [True, False])
+@pytest.mark.parametrize("is_claimed", [False, *when_deep(True)])
 @pytest.mark.parametrize("releases", [True, False])
 def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
     change("Fence.tla", "Release ==", "Release == ~Careless /\\")

@@ -70,6 +70,13 @@ def test_events_whose_times_overlap_may_change_places():
     assert judged(release, ACQUIRE | {"time": 3}).status == 1
 
 
+def test_a_log_may_have_more_nodes_than_a_symmetry_allows():
+    change("Fence.tla", "Naturals", "Naturals, TLC")
+    change("Fence.tla", "Few ==", "Alike == Permutations(Clients)\nFew ==")
+    change("Fence.cfg", "INVARIANT", "SYMMETRY Alike INVARIANT")
+    assert judged(ACQUIRE | {"node": "c20"}, parameters={"Clients": 20}).status == 0
+
+
 def test_an_unknown_node_is_refused():
     with pytest.raises(UsageError, match="no node 'c7'"):
         judged(ACQUIRE | {"node": "c7"})
