@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from itertools import compress
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import chain, compress
 from operator import is_not, itemgetter
 from typing import Any
 
@@ -28,6 +29,12 @@ Step = tuple[tuple[Value, ...], State]
 _FAILURES = (Failure, TypeError, LookupError, RecursionError)
 _MAX_SHARED_VALUES = 200_000
 _MAX_INITIAL_STATES = 5_000_000
+_FIRST_BATCH = 4096
+_BATCH_GROWTH = 8
+
+
+class _BatchFull(Exception):
+    """Ends a search for initial states."""
 
 
 class Evaluator:
@@ -62,8 +69,22 @@ class Evaluator:
         """The same as `function`, for a term that must be true or false."""
         return self._expression(term, names, Mode.TEST)
 
-    def initial_states(self, term: Term) -> list[State]:
-        """The distinct states that satisfy a predicate."""
+    def initial_states(self, term: Term) -> Iterable[State]:
+        """The distinct states that satisfy a predicate. Many are computed only as they are read."""
+        states = self._first_states(term, _FIRST_BATCH)
+        return states if len(states) < _FIRST_BATCH else chain(states, self._later_states(term))
+
+    def _later_states(self, term: Term) -> Iterator[State]:
+        """Generated code cannot pause, so it starts again for ever larger batches."""
+        count = _FIRST_BATCH
+        while True:
+            states = self._first_states(term, count * _BATCH_GROWTH)
+            yield from states[count:]
+            count *= _BATCH_GROWTH
+            if len(states) < count:
+                return
+
+    def _first_states(self, term: Term, count: int) -> list[State]:
         program = self._program
         name = program.function(Unit(term, Mode.ACTION, Phase.INITIAL))
         states: dict[State, None] = {}
@@ -73,10 +94,13 @@ class Evaluator:
             if None in state:
                 raise self._incomplete(term, state, Phase.INITIAL)
             states[state] = None
+            if len(states) == count:
+                raise _BatchFull
             if len(states) > _MAX_INITIAL_STATES:
                 raise TooLarge(f"there are more than {_MAX_INITIAL_STATES:,} initial states")
 
-        self._guarded(lambda: program.namespace[name](program.blank, program.blank, add), term)
+        with suppress(_BatchFull):
+            self._guarded(lambda: program.namespace[name](program.blank, program.blank, add), term)
         return list(states)
 
     def steps(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., list[Step]]:

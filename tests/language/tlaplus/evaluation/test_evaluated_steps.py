@@ -138,3 +138,11 @@ def test_steps_are_the_pairs_that_satisfy_the_action_without_memos(seed, module,
         expected = {after for after in states if plainly_holds(state, after)}
         assert {after for _, after in steps(state)} == expected
         assert {after for after in states if holds(state, after)} == expected
+
+
+def test_many_initial_states_are_computed_as_they_are_read(module):
+    evaluator = Evaluator(module)
+    states = evaluator.initial_states(module.term_of(r"x \in 0..199 /\ y \in 0..199"))
+    assert list(states) == list(product(range(200), repeat=2))
+    states = evaluator.initial_states(module.term_of(r"x \in 0..9999 /\ y \in 0..9999"))
+    assert next(iter(states)) == (0, 0)

@@ -28,7 +28,7 @@ class Twins:
         self.evaluator = Evaluator(module)
         self.specification = specification_of(module, self.evaluator)
         self.actions = {a.name: self.evaluator.steps(a.body) for a in self.specification.actions}
-        self.initial = self.evaluator.initial_states(self.specification.init)
+        self.initial = list(self.evaluator.initial_states(self.specification.init))
         constraint = self.specification.constraint
         self.allowed = self.evaluator.predicate(constraint) if constraint else lambda _: True
 
