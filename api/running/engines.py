@@ -391,9 +391,9 @@ def _with_seed(
     else:
         instance = under_python(model, settings.parameters, settings.flaws)
     if compiled and instance.is_translatable:
-        from ...checkers.specs.translated.cache import TranslationFiles
+        from ...checkers.specs.translated.cache import NoTranslations
 
-        translator = instance.translator(settings.properties, TranslationFiles())
+        translator = instance.translator(settings.properties, NoTranslations())
         instance = translator.restored(capacities)
     limits = replace(limits, seed=seed)
     with progress_meter(quiet=True) as progress:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ....checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion
 from ....checkers.specs.cpython.search import CPythonStateSearch
-from ....checkers.specs.translated.cache import TranslationFiles
+from ....checkers.specs.translated.cache import NoTranslations, TranslationFiles
 from ....checkers.specs.translated.pilot import Pilot
 from ....language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
 from ....language.instance import Instance
@@ -53,7 +53,7 @@ class OutlineCheck:
     def __post_init__(self) -> None:
         self._translator = self.instance.translator(
             self.settings.properties,
-            TranslationFiles(),
+            NoTranslations() if self.engine == SWARM else TranslationFiles(),
             view=self.engine == EXPLORE,
             fairness=self.engine != SWARM,
             symmetry=self.engine == EXPLORE and bool(self.settings.symmetry),

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ....checkers.errors import InternalDisagreement
-from ....checkers.result import CheckResult, SecondOpinion, Verdict
+from ....checkers.result import SWARM, CheckResult, SecondOpinion, Verdict
 from ....checkers.specs.cpython.check import UNDER_VIEW
 from ....checkers.specs.second_opinion.background import BackgroundComparison
 from ....checkers.specs.second_opinion.budgets import budget
@@ -102,7 +102,7 @@ class CompiledSearch:
     def _run(self, settings: CheckSettings, limits: CheckLimits) -> CheckResult:
         deadline = Deadline(limits.time_limit)
         result = answer(self.engine, self.model, self.compiled, settings, limits, quiet=self.quiet)
-        if result.at_capacity and self.engine == EXPLORE and not deadline.is_over:
+        if result.at_capacity and self.engine in (EXPLORE, SWARM) and not deadline.is_over:
             raise SpecErrors([Diagnostic(Code.SIZE, result.reason, None)])
         return result
 

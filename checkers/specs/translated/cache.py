@@ -21,6 +21,16 @@ class TranslationFiles:
         cache.write(_path(key), _digest(data).encode() + b"\n" + data)
 
 
+class NoTranslations:
+    """A `TranslationCache` for random runs, which must not depend on earlier searches."""
+
+    def read(self, key: str) -> None:
+        """See `TranslationCache`."""
+
+    def write(self, key: str, data: bytes) -> None:
+        """See `TranslationCache`."""
+
+
 def _digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()
 

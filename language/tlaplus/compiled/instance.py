@@ -27,8 +27,10 @@ MOST_TRANSLATIONS = 16
 """Translations for one search, after which the evaluator takes over."""
 MOST_SLACK = 4
 MOST_DEPTH = 64
-RUN_SECONDS = 0.3
-"""Processor time for the random runs before each translation."""
+RUN_SECONDS = 3.0
+"""Processor time for random runs. Their count ends them first, so that a seed repeats a search."""
+AFTER_PILOT = 0.3
+"""The same where the clock has chosen the first states anyway."""
 
 _DEPTH = "depth"
 _SLACK = "slack"
@@ -51,7 +53,10 @@ class TranslationInputs:
     def first_instance(self, states: Collection[State], earlier: bytes | None) -> CompiledModule:
         """The translation for a pilot's states, and the hints from before an edit."""
         extremes = ExtremeStates(states)
-        self.runs.walk(extremes.states or self.runs.starts(), extremes, RUN_SECONDS)
+        if states:
+            self.runs.walk(extremes.states, extremes, AFTER_PILOT)
+        else:
+            self.runs.walk(self.runs.starts(), extremes, RUN_SECONDS)
         if earlier is not None:
             with suppress(SpecErrors):  # They may be of no use any more.
                 hints = hints_of(json.loads(earlier))
@@ -157,7 +162,7 @@ class CompiledModule(TranslatedInstance):
 
 def _with_states(hints: Hints, states: Iterable[State]) -> Hints:
     """Hints for further states. They are sorted, so that stored ones give the same IR."""
-    extremes = ExtremeStates((*hints.states, *states))
+    extremes = ExtremeStates((*hints.states, *sorted(states, key=state_text)))
     return replace(hints, states=tuple(sorted(extremes.states, key=state_text)))
 
 

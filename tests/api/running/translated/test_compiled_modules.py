@@ -262,7 +262,7 @@ def _on_ray(folder):
 @pytest.mark.parametrize("team", ["in this process", *when_deep("on Ray")])
 def test_a_cluster(team, tmp_path, monkeypatch):
     if team == "on Ray":
-        _on_ray(tmp_path)
+        _on_ray(folder=tmp_path)
         return
     monkeypatch.setattr(connection, "connect", lambda _: contextlib.nullcontext())
     monkeypatch.setattr(actors, "RayShardHosts", Hosts)
