@@ -38,6 +38,7 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
+from .....language.ir.walk import locals_bound, locals_read, state_read, state_written
 from ..states.layout import (
     ArrayLayout,
     BitLayout,
@@ -61,6 +62,7 @@ from .access import (
 )
 from .coercion import coerce
 from .context import LoweringContext, layout_with_capacity, most_elements, result_layout
+from .literals import packed_literal
 from .llvm_builder import Bit, Word
 from .order import equal, from_ordinal, ordinal
 from .restriction import is_variant, nonempty, restricted, variants
@@ -174,6 +176,11 @@ def jump_if(cx: LoweringContext, expr: Expr, yes: str, no: str) -> None:
             opposite = Apply(BOOL, Op.NOT, (body,))
             over(cx, binders[:-1], lambda: _look_for(cx, binders[-1], opposite, no))
             fn.jump(yes)
+        case Do(_, statements, result):
+            outside = dict(cx.locals)
+            run_pure(cx, statements)
+            jump_if(cx, result, yes, no)
+            cx.locals = outside
         case _:
             fn.branch(condition(cx, expr), yes, no)
 
@@ -329,8 +336,7 @@ def _apply(cx: LoweringContext, expr: Apply) -> LlvmValue:
     bit = _predicate(cx, expr)
     if bit is not None:
         return _truth(cx, bit)
-    handler = _OPERATORS[expr.op]
-    return handler(cx, expr)
+    return packed_literal(cx, expr) or _OPERATORS[expr.op](cx, expr)
 
 
 def _arithmetic(cx: LoweringContext, expr: Apply) -> LlvmValue:
@@ -708,8 +714,8 @@ def run_pure(cx: LoweringContext, body: tuple[Stmt, ...]) -> None:
                 bind(cx, stmt)
             case If(test, then, orelse):
                 branches(cx, test, partial(run_pure, cx, then), partial(run_pure, cx, orelse))
-            case For(binder, inner):
-                for_each(cx, binder, partial(run_pure, cx, inner))
+            case For(_, inner):
+                for_each(cx, stmt, partial(run_pure, cx, inner))
             case _:
                 raise AssertionError(f"not a pure statement: {stmt!r}")
 
@@ -749,8 +755,11 @@ def branches(
     fn.begin(after)
 
 
-def for_each(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> None:
-    """A loop whose body may change what the source was computed from: it runs over a copy."""
+def for_each(cx: LoweringContext, loop: For, body: Callable[[], None]) -> None:
+    """A loop. If its body may change what the source was computed from, it runs over a copy."""
+    binder = loop.binder
+    changed = locals_bound(loop.body) & locals_read(binder.source)
+    changed |= state_written(loop.body) & state_read(binder.source)
 
     def bound(value: LlvmValue) -> None:
         cx.locals[binder.name] = value
@@ -766,7 +775,8 @@ def for_each(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> N
     if _lazy(binder.source):
         each_element(cx, binder.source, bound)
     else:
-        value = snapshot(cx, lower(cx, binder.source))
+        value = lower(cx, binder.source)
+        value = snapshot(cx, value) if changed else value
         collections.iterate(cx.fn, value, lambda element, _: bound(element))
     cx.locals.pop(binder.name, None)
 

@@ -185,8 +185,7 @@ class SpecFunctionEmitter:
     def _steps_of(self, fn: LlvmFunction, number: int, action: Action) -> None:
         on_trap = fn.block()
         cx = self._context(fn, on_trap)
-        given = state_places(self.layout, "%state", fn)
-        cx.variables = given
+        cx.variables = state_places(self.layout, "%state", fn)
         working = LlvmStateSlots.of(fn, self.layout, state_written(action.body))
         successors = _SuccessorEmitter(fn, self.layout.words, "%start", keep=fn.masked("%keep", 1))
         successors.reserve(most_successors(action))
@@ -219,14 +218,11 @@ class SpecFunctionEmitter:
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
             for one in late:
                 write_guard(cx, one, after)
-            working.take(fn, "%state")
             if self.marked:
                 at = behind + marks.WORDS * marks.starts(self.spec)[number]
                 successors.mark = marks.mark_of(fn, fn.offset("%taken", at), action, cx.locals)
-            cx.variables = working.places(given)
             emit = partial(successors.emit, working, "%state")
-            StatementEmitter(cx, working).run(body, after, emit)
-            cx.variables = given
+            StatementEmitter(cx, working, body, "%state").write(after, emit)
 
         _ParameterLoopEmitter(cx, action.parameters, early, at_binding, action).write(0, end)
         fn.at(end)
@@ -245,7 +241,7 @@ class SpecFunctionEmitter:
         on_trap = fn.block()
         end = fn.block()
         cx = self._context(fn, on_trap)
-        given = cx.variables = state_places(self.layout, "%state", fn)
+        cx.variables = state_places(self.layout, "%state", fn)
         working = LlvmStateSlots.of(fn, self.layout, state_written(action.body))
         matches = fair_steps.TransitionMatcher(fn, working, self.layout.words)
         early, late, body = _split(action)
@@ -253,10 +249,9 @@ class SpecFunctionEmitter:
         def at_binding(after: str) -> None:
             cx.step_ends_at(after)
             log = FairnessLogEmitter(cx, self.roles, [number], "%log", matches.full)
-            working.take(fn, "%state")
-            cx.variables = working.places(given)
-            StatementEmitter(cx, working).run((*late, *body), after, partial(matches.emit, log))
-            cx.variables = given
+            StatementEmitter(cx, working, (*late, *body), "%state").write(
+                after, partial(matches.emit, log)
+            )
 
         _ParameterLoopEmitter(cx, action.parameters, early, at_binding, action).write(0, end)
         fn.at(on_trap)
@@ -305,7 +300,7 @@ class SpecFunctionEmitter:
             write(fn, place, lower_as(cx, variable.initial, place.layout))
         cx.variables = places
         emit = partial(successors.emit, working, None)
-        StatementEmitter(cx, working).run(self.spec.start, end, emit)
+        StatementEmitter(cx, working, self.spec.start).write(end, emit)
         fn.at(end)
         fn.give(successors.count())
         successors.write_full()

@@ -85,6 +85,11 @@ class SetFilterMaskBuilder:
         """The words of all values of a type, in order."""
         return ValuePacker(self._universe).listed(layout, self._all(layout.kind))
 
+    def packed(self, layout: ValueLayout, literal: Expr) -> list[int]:
+        """The words of an expression that reads nothing and cannot trap."""
+        value = ExpressionEvaluator(self._universe).value(literal, EvaluationFrame({}, None, {}))
+        return ValuePacker(self._universe).listed(layout, [value])
+
     def _all(self, kind: Type) -> list[Value]:
         if kind not in self._values:
             self._values[kind] = list(values_of(kind, self._universe))

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from functools import partial
+from functools import lru_cache, partial
+from itertools import product
 
 from .....language.ir import types
 from ..states.layout import (
+    DENSE_LIMIT,
     TAG,
     VALUE,
     ArrayLayout,
@@ -98,6 +100,8 @@ def from_ordinal(fn: LlvmFunction, layout: ValueLayout, position: Word) -> LlvmV
     match layout:
         case ScalarLayout() | NullableLayout() | BitLayout():
             return decoded(fn, layout, position)
+        case StructLayout(kind=types.UnionType()) if codes := _codes(layout, position):
+            return LlvmValue(layout, fn.load(fn.offset(fn.module.table(codes), position)))
         case StructLayout(kind=types.RecordType(_, fields)):
             rest = position
             known: dict[str, LlvmValue] = {}
@@ -122,6 +126,31 @@ def from_ordinal(fn: LlvmFunction, layout: ValueLayout, position: Word) -> LlvmV
         case ArrayLayout(kind=types.SeqType(element)):
             return _sequence_at(fn, layout, position, types.cardinality(element))
     raise AssertionError(f"no ordinals for {layout.kind}")
+
+
+def _codes(layout: StructLayout, position: Word) -> list[int]:
+    """The codes of all values of a union, where a table saves dividing for each variant."""
+    if isinstance(position, int) or types.cardinality(layout.kind) > DENSE_LIMIT:
+        return []
+    return _all_codes(layout)
+
+
+@lru_cache(maxsize=256)
+def _all_codes(layout: ValueLayout) -> list[int]:
+    """The codes of a type, in order. Empty unless it is made of scalars, records and unions."""
+    match layout:
+        case ScalarLayout() | NullableLayout() | BitLayout():
+            return list(range(types.cardinality(layout.kind)))
+        case StructLayout(kind=types.RecordType(), parts=parts):
+            fields = ([bits << p.shift for bits in _all_codes(p.layout)] for p in parts.values())
+            return list(map(sum, product(*fields)))
+        case StructLayout(kind=types.UnionType(), parts=parts):
+            variants = {tag: _all_codes(parts[name].layout) for tag, name in alternatives(layout)}
+            if all(variants.values()):
+                return [
+                    tag << parts[TAG].shift | bits for tag in variants for bits in variants[tag]
+                ]
+    return []
 
 
 def _union_at(fn: LlvmFunction, layout: StructLayout, position: Word) -> LlvmValue:

@@ -7,13 +7,20 @@ used up, to `next`). A guard that fails jumps there as well.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
 from .....language.ir import nodes
-from .....language.ir.types import BagType, MapType, SetType
-from .....language.ir.walk import has_choice, statements_of
+from .....language.ir.types import BagType, MapType, RecordType, SetType, UnionType
+from .....language.ir.walk import (
+    has_choice,
+    locals_bound,
+    locals_read,
+    state_written,
+    statements_of,
+)
 from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import LlvmValue, MemoryLocation, clear, item_place, length_of, put, read, write
@@ -28,11 +35,13 @@ from .expressions import (
     local_slot,
     lower,
     lower_as,
+    narrowed,
     snapshot,
     word_of,
 )
 from .llvm_builder import LlvmFunction, Pointer, Word
 from .order import ordinal
+from .rewriting import conjuncts
 
 Then = Callable[[str], None]
 """Writes what follows, and ends with a jump to the given block."""
@@ -137,6 +146,18 @@ def conditionals(spec: nodes.SpecIR) -> list[tuple[str, nodes.If]]:
     return [(name, stmt) for name, stmt in every if isinstance(stmt, nodes.If)]
 
 
+def _set_again(body: tuple[nodes.Stmt, ...]) -> frozenset[str]:
+    """The locals that may be set more than once on one way through a body."""
+    names: Counter[str] = Counter()
+    for stmt in statements_of(body):
+        match stmt:
+            case nodes.Bind(name) | nodes.Choose(nodes.Binder(name)):
+                names[name] += 1
+            case nodes.For(_, inner):
+                names.update(locals_bound(inner))
+    return frozenset(name for name, times in names.items() if times > 1)
+
+
 def write_guard(cx: LoweringContext, stmt: nodes.Require, following: str) -> None:
     """Go on where the condition holds, else to `following`; what a bound leaves out is counted."""
     fn = cx.fn
@@ -154,12 +175,42 @@ def write_guard(cx: LoweringContext, stmt: nodes.Require, following: str) -> Non
     fn.at(enabled)
 
 
-@dataclass
 class StatementEmitter:
-    """Writes statements that may change the state, guard and choose."""
+    """Writes the statements of one body, which may change the state, guard and choose.
 
-    cx: LoweringContext
-    working: LlvmStateSlots
+    Most ways through a body end at a guard. So the variables are read from `state` until one of
+    them changes, and only then copied to the working state. Without `state`, they are there.
+    """
+
+    def __init__(
+        self,
+        cx: LoweringContext,
+        working: LlvmStateSlots,
+        body: tuple[nodes.Stmt, ...],
+        state: Pointer | None = None,
+    ) -> None:
+        self.cx = cx
+        self.working = working
+        self._body = body
+        self._state = state
+        self._copied = working.places(cx.variables) if state else cx.variables
+        self._changing = _set_again(body)
+
+    def write(self, following: str, then: Then) -> None:
+        """The whole body, then `then`; see the module."""
+        given = self.cx.variables
+
+        def at_end(after: str) -> None:
+            self._copy_state()
+            then(after)
+
+        self.run(self._body, following, at_end)
+        self.cx.variables = given
+
+    def _copy_state(self) -> None:
+        if self._state and self.cx.variables is not self._copied:
+            self.working.take(self.cx.fn, self._state)
+            self.cx.variables = self._copied
 
     def run(self, body: tuple[nodes.Stmt, ...], following: str, then: Then) -> None:
         """The statements, then `then`; see the module."""
@@ -177,6 +228,8 @@ class StatementEmitter:
 
     def _simple(self, stmt: nodes.Stmt, following: str) -> None:
         """A statement without choices inside."""
+        if not isinstance(stmt, nodes.If) and state_written((stmt,)):
+            self._copy_state()
         match stmt:
             case nodes.Require():
                 write_guard(self.cx, stmt, following)
@@ -187,13 +240,19 @@ class StatementEmitter:
             case nodes.Bind():
                 bind(self.cx, stmt)
             case nodes.If(test):
-                branches(self.cx, test, *(partial(self._arm, stmt, n, following) for n in (0, 1)))
-            case nodes.For(binder, inner):
-                for_each(self.cx, binder, lambda: self._all(inner, following))
+                arm = partial(self._arm, stmt, self.cx.variables, following)
+                branches(self.cx, test, partial(arm, 0), partial(arm, 1))
+            case nodes.For(_, inner):
+                for_each(self.cx, stmt, lambda: self._all(inner, following))
 
-    def _arm(self, stmt: nodes.If, number: int, following: str) -> None:
+    def _arm(
+        self, stmt: nodes.If, variables: dict[str, MemoryLocation], following: str, number: int
+    ) -> None:
+        self.cx.variables = variables
         self._count(stmt, number)
         self._all(stmt.orelse if number else stmt.then, following)
+        if state_written((stmt,)):
+            self._copy_state()
 
     def _count(self, stmt: nodes.If, arm: int) -> None:
         fn = self.cx.fn
@@ -213,7 +272,7 @@ class StatementEmitter:
         cx, fn = self.cx, self.cx.fn
         source = binder.source
         lazy = isinstance(source, nodes.Apply) and source.op in (nodes.Op.DOMAIN, nodes.Op.RANGE)
-        elements = None if lazy else snapshot(cx, lower(cx, source))
+        elements = None if lazy else self._candidates(binder, rest)
         restore = self._saved()
         target = local_slot(cx, binder.name, binder.type, lambda: most_elements(source))
 
@@ -235,12 +294,26 @@ class StatementEmitter:
             collections.iterate(fn, elements, lambda element, _: chosen(element))
         fn.jump(following)
 
+    def _candidates(self, binder: nodes.Binder, rest: tuple[nodes.Stmt, ...]) -> LlvmValue:
+        """The elements to choose from, without those that a table shows to fail the next guards."""
+        cx = self.cx
+        conditions = conjuncts(binder.condition)
+        for stmt in rest:
+            if not isinstance(stmt, nodes.Require) or stmt.beyond:
+                break
+            conditions += conjuncts(stmt.condition)
+        elements = lower(cx, binder.source)
+        if isinstance(binder.type, RecordType | UnionType):
+            elements = narrowed(cx, elements, binder.name, binder.type, conditions)[0]
+        may_change = cx.variables is self._copied or self._changing & locals_read(binder.source)
+        return snapshot(cx, elements) if may_change else elements
+
     def _saved(self) -> Callable[[], None]:
         """Remember the state and the locals; what is given writes the code that restores them."""
         fn = self.cx.fn
-        slots = self.working.slots()
-        for place in self.cx.locals.values():
-            if isinstance(place, MemoryLocation):
+        slots = self.working.slots() if self.cx.variables is self._copied else []
+        for name, place in self.cx.locals.items():
+            if isinstance(place, MemoryLocation) and name in self._changing:
                 slots.append((place.pointer, place.layout.size))
         copies = [(slot, fn.slot(words), words) for slot, words in slots]
         for slot, copy, words in copies:
@@ -257,6 +330,7 @@ class StatementEmitter:
             case nodes.If():
                 self._fork(stmt, following, then)
             case nodes.For(binder, inner):
+                self._copy_state()
                 self._rounds(binder, inner, following, then)
 
     def _fork(self, stmt: nodes.If, following: str, then: Then) -> None:
@@ -264,12 +338,14 @@ class StatementEmitter:
         fn = self.cx.fn
 
         def arms(join: Then) -> None:
+            variables = self.cx.variables
             first, second = fn.block(), fn.block()
             jump_if(self.cx, stmt.condition, first, second)
             fn.at(first)
             self._count(stmt, 0)
             self.run(stmt.then, following, join)
             fn.at(second)
+            self.cx.variables = variables
             self._count(stmt, 1)
             self.run(stmt.orelse, following, join)
 
