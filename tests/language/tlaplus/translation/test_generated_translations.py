@@ -1,5 +1,10 @@
 """The IR of generated expressions and specs means what the evaluator says."""
 
+import pytest
+
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.tests.depth import by_depth, sample
+from quorate.tests.language.tlaplus.generated import specs
 from quorate.tests.language.tlaplus.generated.grammar import (
     CONSTANTS,
     CONSTRUCTORS,
@@ -9,6 +14,7 @@ from quorate.tests.language.tlaplus.generated.grammar import (
     all_rules,
     module_text,
 )
+from quorate.tests.language.tlaplus.translation.twins import ERROR, Twins
 
 TAGS = frozenset({"ordered", "large", "community"})
 RULES = [
@@ -48,3 +54,29 @@ def module_with(rule, seed):
     return Source(
         "Operator", module_text("Operator", lines, TAGS), CONSTANTS + "INIT Init NEXT Next"
     )
+
+
+def is_left_to_evaluator(rule):
+    return any(text in rule.text for text in ("Permutations(", "`text`", r"\in Nat :"))
+
+
+@pytest.mark.parametrize("seed", by_depth([0], range(4)))
+@pytest.mark.parametrize("rule", sample(RULES, 40), ids=lambda rule: rule.text)
+def test_an_operator_has_the_values_and_errors_of_the_evaluator(tmp_path, rule, seed):
+    twins = Twins(module_with(rule, seed).write(tmp_path))
+    groups = [group for state in twins.initial for group in twins.successors(state).values()]
+    results = [state for group in groups if group is not ERROR for state in group]
+    try:
+        twins.translate(twins.initial + results)
+    except SpecErrors:
+        assert is_left_to_evaluator(rule)
+        return
+    assert list(twins.differences(twins.initial)) == []
+
+
+@pytest.mark.parametrize("seed", range(by_depth(6, 200)))
+def test_a_spec_has_the_steps_and_claims_of_the_evaluator(tmp_path, seed):
+    twins = Twins(specs.spec(seed, community=seed % 2).write(tmp_path))
+    visited, seen = twins.walk(30)
+    twins.translate(seen)
+    assert list(twins.differences(visited)) == []

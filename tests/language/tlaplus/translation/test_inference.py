@@ -1,0 +1,95 @@
+"""Types come from the text of a module, and the code changes variables in place."""
+
+import pytest
+
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.ir import nodes
+from quorate.language.ir.walk import find
+from quorate.tests.language.tlaplus.generated.grammar import CONSTANTS, Source, module_text
+from quorate.tests.language.tlaplus.translation.twins import ERROR, Twins
+
+
+@pytest.fixture
+def module(tmp_path):
+    def twins(init, step, invariant="TRUE", cfg=""):
+        lines = ["VARIABLES x, y", f"Init == {init}", f"Next == {step}", f"Inv == {invariant}"]
+        cfg = f"{CONSTANTS} INIT Init NEXT Next INVARIANT Inv {cfg}"
+        return Twins(Source("Small", module_text("Small", lines, ()), cfg).write(tmp_path))
+
+    return twins
+
+
+@pytest.mark.parametrize(
+    ("start", "step"),
+    [
+        pytest.param("Nil", r"x' \in {Nil, [from |-> n]}", id="a record or Nil"),
+        pytest.param(
+            "{}",
+            r"""\E m \in {[t |-> "a"], [t |-> "b", to |-> n]} : x' = x \cup {m}""",
+            id="records of several shapes",
+        ),
+        pytest.param(
+            "<<>>",
+            r"x' \in {x @@ (n :> TRUE), [k \in DOMAIN x \ {n} |-> FALSE]}",
+            id="a changing domain",
+        ),
+        pytest.param("EmptyBag", r"CopiesIn(n, x) < 2 /\ x' = x (+) SetToBag({n})", id="a bag"),
+        pytest.param("FALSE", r"x' = 0 \/ x' = {n} \/ x' = <<n>>", id="several kinds"),
+    ],
+)
+def test_shapes_need_no_hints(module, start, step):
+    twins = module(rf"x = {start} /\ y = Nil", rf"\E n \in Node : y' = x /\ ({step})")
+    visited, _ = twins.walk(40)
+    twins.translate([])
+    assert len(visited) > 3
+    assert list(twins.differences(visited)) == []
+
+
+def test_a_number_beyond_its_room_traps_until_a_hint_shows_it(module):
+    twins = module(r"x = 0 /\ y = 0", r"x' = x + 100 * y /\ y' = 1 - y")
+    assert not twins.translate([(0, 0), (1, 1)]).admits((101, 0))
+    assert list(twins.differences([(1, 1)])) == [("Next", (1, 1), [(101, 0)], ERROR)]
+    twins.translate([(0, 0), (1, 1), (101, 0)])
+    assert list(twins.differences([(1, 1)])) == []
+
+
+def test_changes_are_made_in_place_and_others_read_the_old_value(module):
+    twins = module(
+        r"x = [n \in Node |-> <<>>] /\ y = {}",
+        r"""\E n \in Node : /\ Len(x[n]) < 3
+                        /\ x' = [x EXCEPT ![n] = Append(@, Cardinality(y))]
+                        /\ y' = y \cup {Len(x[n])}""",
+    )
+    visited, seen = twins.walk(20)
+    (action,) = twins.translate(seen).ir.actions
+    changes = [statement.change for statement in find(action, nodes.Mutate)]
+    assert changes == [nodes.Change.APPEND, nodes.Change.ADD]
+    assert not list(find(action, nodes.Assign))
+    assert list(twins.differences(visited)) == []
+
+
+def test_membership_needs_no_enumeration(module):
+    twins = module(
+        r"x = [i \in 1..40 |-> {}] /\ y = 0",
+        r"\E v \in {1, 99} : x' = [x EXCEPT ![7] = {v}] /\ y' = y",
+        r"x \in [1..40 -> SUBSET (1..98)]",
+    )
+    visited, seen = twins.walk(10)
+    twins.translate(seen)
+    holds = twins.evaluator.predicate(twins.specification.claims[0].predicate)
+    assert set(map(holds, visited)) == {True, False}
+    assert list(twins.differences(visited)) == []
+
+
+@pytest.mark.parametrize("test", ['x = "a"', '<<x>> = <<"a">>', r'x \in {"a"}', '{x} # {"a"}'])
+def test_comparing_different_kinds_traps(module, test):
+    twins = module(r'(x = 1 \/ x = "b" \/ x = Nil) /\ y = TRUE', rf"x' = x /\ y' = ({test})")
+    twins.translate([])
+    assert [twins.successors(state)["Next"] is ERROR for state in twins.initial].count(True) == 1
+    assert list(twins.differences(twins.initial)) == []
+
+
+def test_a_refusal_points_at_the_construct(module):
+    twins = module(r"x \in 0..999 /\ y = 0", "x' = x /\\\n  y' = ToString(x)")
+    with pytest.raises(SpecErrors, match=r"(?s)`ToString` is compiled only.*y' = ToString"):
+        twins.translate([])
