@@ -231,7 +231,7 @@ def _python(job: _EngineInputs) -> CheckResult:
         properties=settings.properties,
         limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
         deadlock=settings.deadlock,
-        symmetry=settings.symmetry,
+        symmetry=bool(settings.symmetry),
         progress=job.progress.say,
         announce=job.progress.tell,
         watch=job.watch,

@@ -151,11 +151,11 @@ def run_quorate(model: Model, options: Sequence[str], cache: Path, seconds: floa
         text = report.read_text(encoding="utf-8") if report.exists() else ""
     if status is None:
         return Run(Answer(Outcome.TIMEOUT), time, peak)
-    if not text:
+    result = json.loads(text) if text else {}
+    if "distinct_states" not in result:  # The report of a refusal has only the errors.
         lines = output.strip().splitlines()
         if status == Status.USAGE:
             return Run(Answer(Outcome.REFUSED, reason=" ".join(lines[:2])), time, peak)
         return Run(Answer(Outcome.CRASHED, reason=" ".join(lines[-4:])), time, peak)
-    result = json.loads(text)
     peak = max(peak, result["peak_memory_bytes"] or 0)  # A sample can miss the peak.
     return Run(answer_of_quorate(result), time, peak, result["engine"], result["not_compiled"])

@@ -101,7 +101,7 @@ class _Splitter:
 
     def completed(self, parts: _Parts, call: Call) -> _Parts:
         """The parts of a call's body, with the name of the call for the one that has none."""
-        named = [
+        named: list[_Parts] = [
             {heading: part} if heading else self._labelled(call, part)
             for heading, part in parts.items()
         ]

@@ -91,7 +91,7 @@ class _Reader:
             unchecked=tuple(dict.fromkeys(self._unchecked)),
             constraint=_all_of(module.constraints),
             action_constraint=_all_of(module.action_constraints),
-            view=module.view and call_of(module.view),
+            view=call_of(module.view) if module.view else None,
         )
         if module.symmetry is not None:
             generators = self._value(call_of(module.symmetry))

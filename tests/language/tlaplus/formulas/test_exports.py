@@ -20,8 +20,7 @@ MOST_STATES = 8000
 FIRST_STATES = 1000
 
 
-def explored(model, settings, most):
-    original = build(model, settings.parameters, settings.flaws)
+def explored(original, most):
     return explore_compiled(original, properties=(), max_states=most, workers=1, symmetry=False)
 
 
@@ -40,16 +39,20 @@ def test_the_smallest_instance_reads_back(name, tmp_path):
         (tmp_path / f"{module.name}.tla").write_text(module.text, encoding="utf-8")
     (tmp_path / f"{exported.name}.cfg").write_text(exported.configuration, encoding="utf-8")
     instance = ModuleSource(tmp_path / f"{exported.name}.tla").instance()
+    original = build(model, settings.parameters, settings.flaws)
     if is_small:
-        result = search_under_cpython(instance, deadlock=settings.deadlock, symmetry=symmetry)
         count = entry.distinct
-        if symmetry and not instance.specification.symmetry:  # Not every export has it.
-            count = explored(model, settings, None).distinct_states
+        sizes = [sort.size for sort in original.ir.sorts if not sort.ordered]
+        permutations = math.prod(map(math.factorial, sizes))
+        if symmetry and len(instance.specification.symmetry) + 1 < permutations:
+            symmetry = False  # An export does not permute the nodes that it has to put in order.
+            count = explored(original, None).distinct_states
+        result = search_under_cpython(instance, deadlock=settings.deadlock, symmetry=symmetry)
         assert result.distinct_states == count, result.reason
         assert result.verdict is Verdict.HOLDS or result.open_for
     else:
         limits = PythonSearchLimits(states=FIRST_STATES)
         levels = search_under_cpython(instance, properties=(), limits=limits).levels[:-2]
-        expected = explored(model, settings, MOST_STATES)
+        expected = explored(original, MOST_STATES)
         assert len(levels) > 1
         assert levels == expected.levels[: len(levels)]
