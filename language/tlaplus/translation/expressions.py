@@ -106,10 +106,15 @@ class ExpressionTranslator(ABC):
                 quantifier = loops.exists if binder is Binder.EXISTS else loops.for_all
                 return quantifier(code, lambda: self.truth(body, choose()))
             case terms.Case():
-                return self.case(term, environment, self.truth, partial(code.select, BOOL))
+                return self.case(term, environment, self.truth, self._either_test)
             case terms.Let() | terms.Call(arguments=[_, *_]) if not is_recursion(term):
                 return self.inlined(term, environment, self.truth)
         return code.converted(self.value(term, environment), BOOLEANS)
+
+    def _either_test(
+        self, test: Expr, then: Callable[[], Expr], orelse: Callable[[], Expr]
+    ) -> Expr:
+        return self.code.select(BOOL, test, then, orelse)
 
     # Names and calls
 

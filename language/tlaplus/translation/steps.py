@@ -7,6 +7,7 @@ have a value, and nothing is stored before all guards have passed.
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
+from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
 from itertools import product
@@ -40,6 +41,14 @@ class Frame(Enum):
     CLAIM = auto()  # all are read
 
 
+@dataclass(eq=False)
+class _Enabled:
+    """The frame of an `ENABLED`. Its step begins in a state of the `outer` frame."""
+
+    outer: Hashable
+    is_primed: bool
+
+
 class _Unassigned(NotTranslatable):
     """A variable is read before it has a value."""
 
@@ -53,7 +62,6 @@ class StepTranslator(ExpressionTranslator):
         super().__init__(code, constants, deepest_guess)
         self.frame = frame
         self._read = read
-        self._is_start = frame is Frame.START
 
     def assigned(self, index: int) -> Symbolic | terms.Variable | None:
         """The new value of a variable, or the variable if it is unchanged."""
@@ -62,29 +70,30 @@ class StepTranslator(ExpressionTranslator):
 
     def variable(self, term: terms.Variable) -> Symbolic:
         """See `ExpressionTranslator`."""
-        if self.frame is Frame.CLAIM or not (self.is_primed or self._is_start):
-            return self._read(term.index, self.is_primed)
-        value = self.code.fact((self.frame if self.is_primed else Frame.START, term.index))
+        return self._variable(term, self.frame, self.is_primed)
+
+    def _variable(self, term: terms.Variable, frame: Hashable, is_primed: bool) -> Symbolic:
+        if isinstance(frame, _Enabled) and not is_primed:
+            return self._variable(term, frame.outer, frame.is_primed)
+        if frame is Frame.CLAIM or (frame is Frame.ACTION and not is_primed):
+            return self._read(term.index, is_primed)
+        value = self.code.fact((frame, term.index))
         if value is None:
             raise _Unassigned(f"`{term.name}` is read here before it has its new value")
-        if isinstance(value, Symbolic):
-            return value
-        with self.priming(False):
-            return self.variable(term)
+        return value if isinstance(value, Symbolic) else self._variable(term, frame, False)
 
     def enabled(self, term: Term, environment: Environment) -> Expr:
         """See `ExpressionTranslator`."""
-        if self.is_primed:
-            raise NotTranslatable("`ENABLED` under a prime is not compiled")
 
         def write() -> Expr:
             self.step(term, environment, lambda: None)
             return YES
 
         outer = self.frame
-        self.frame = object()
+        self.frame = _Enabled(outer, self.is_primed)
         try:
-            return loops.exists(self.code, write)
+            with self.priming(False):
+                return loops.exists(self.code, write)
         finally:
             self.frame = outer
 

@@ -317,7 +317,9 @@ def _symmetric_sets(specification: Specification) -> list[Nodes]:
     }
     if math.prod(math.factorial(len(orbit)) for orbit in orbits) != len(group) + 1:
         definition = specification.module.symmetry
-        raise _refused("the symmetry is not that of whole sets", definition and definition.span)
+        raise _refused(
+            "the symmetry is not that of whole sets", definition.span if definition else None
+        )
     order = specification.module.order
     return [Nodes(tuple(order.sorted(orbit))) for orbit in BY_NAME.sorted(orbits)]
 

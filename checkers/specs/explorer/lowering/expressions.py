@@ -62,10 +62,9 @@ from .access import (
 )
 from .coercion import coerce
 from .context import LoweringContext, layout_with_capacity, most_elements, result_layout
-from .literals import packed_literal
 from .llvm_builder import Bit, Word
 from .order import equal, from_ordinal, ordinal
-from .restriction import is_variant, nonempty, restricted, variants
+from .restriction import is_variant, nonempty, packed_literal, restricted, variants
 from .rewriting import conjunction, conjuncts
 
 ENUMERATION_LIMIT = 2**24

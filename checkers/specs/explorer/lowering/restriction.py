@@ -1,18 +1,20 @@
-"""The elements of a dense set that fulfil a condition: an intersection with a table's row."""
+"""Collections from tables: constants, and the elements of a dense set that fulfil a condition."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from .....language.ir.nodes import Apply, Expr, Local, Op
-from .....language.ir.types import RecordType, UnionType, cardinality
+from .....language.ir.nodes import Apply, Const, Expr, Local, Op
+from .....language.ir.types import RecordType, UnionType, cardinality, is_subtype
 from ..states.layout import WORD, BitLayout
-from .access import LlvmValue, MemoryLocation, decoded, read
-from .context import LoweringContext
+from .access import LlvmValue, MemoryLocation, constant, decoded, read
+from .context import LoweringContext, result_layout
 from .llvm_builder import Bit, LlvmFunction, Pointer, Word, mask_of
 from .masks import SetFilterMask
 
 _ONES = (1 << WORD) - 1
+_COLLECTIONS = {Op.SET, Op.SEQ, Op.WITH}
+_CONSTRUCTORS = {*_COLLECTIONS, Op.EACH, Op.RECORD}
 
 Number = Callable[[Expr], Word]
 """Writes the position of a key among the values of its type."""
@@ -100,3 +102,23 @@ def is_variant(expr: Expr, name: str) -> str | None:
         case Apply(type=RecordType(record, _), op=Op.NARROW, args=(Local(UnionType(), local),)):
             return record if local == name else None
     return None
+
+
+def packed_literal(cx: LoweringContext, expr: Apply) -> LlvmValue | None:
+    """The value of a collection of several constants. None for any other expression."""
+    if expr.op not in _COLLECTIONS or len(expr.args) < 2 or not _is_literal(expr):
+        return None
+    layout = result_layout(expr)
+    words = cx.tables.packed(layout, expr)
+    if layout.small:
+        return constant(layout, words[0])
+    return LlvmValue(layout, cx.fn.module.table(words))
+
+
+def _is_literal(expr: Expr) -> bool:
+    match expr:
+        case Apply(kind, Op.COERCE, (inner,)):
+            return _is_literal(inner) and is_subtype(inner.type, kind)
+        case Apply(_, op, args):
+            return op in _CONSTRUCTORS and all(map(_is_literal, reversed(args)))
+    return isinstance(expr, Const)

@@ -112,7 +112,7 @@ def signature_of(shape: Shape) -> Signature:
 
 def join_all(shapes: Iterable[Shape]) -> Shape:
     """A shape that has the values of all."""
-    return reduce(join, shapes, NOTHING)
+    return reduce(join, (NOTHING, *shapes))
 
 
 @cache

@@ -176,7 +176,7 @@ def tabulated(code: Context, members: Symbolic, write: Callable[[Symbolic], Symb
         return code.known(())
     key = code.local(type_of(keys.element))
     argument = code.computed(key, keys.element)
-    is_inside = YES
+    is_inside: Expr = YES
     if isinstance(domain, Interval):
         is_inside = between(code, domain.low, argument, domain.high)
     block, result = code.nested(partial(write, argument), is_inside)

@@ -89,6 +89,14 @@ def test_comparing_different_kinds_traps(module, test):
     assert list(twins.differences(twins.initial)) == []
 
 
+def test_enabled_under_a_prime_begins_in_the_next_state(module):
+    twins = module(r"x = 0 /\ y = TRUE", r"x' = (x + 1) % 3 /\ y' = (ENABLED (x < 2 /\ x' = 0))'")
+    visited, seen = twins.walk(5)
+    twins.translate(seen)
+    assert [bool(y) for _, y in visited] == [True, True, False]
+    assert list(twins.differences(visited)) == []
+
+
 def test_a_refusal_points_at_the_construct(module):
     twins = module(r"x \in 0..999 /\ y = 0", "x' = x /\\\n  y' = ToString(x)")
     with pytest.raises(SpecErrors, match=r"(?s)`ToString` is compiled only.*y' = ToString"):
