@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial, reduce
 from itertools import takewhile
@@ -32,6 +33,7 @@ from .....language.ir.nodes import (
     PropertyKind,
     Refinement,
     Require,
+    SourceSpan,
     SpecIR,
     Stmt,
     TrapKind,
@@ -134,7 +136,8 @@ class SpecFunctionEmitter:
     def write_all(self, subsets: Sequence[tuple[str, ...]]) -> None:
         """Every function of the ABI but those that a spec has no use for."""
         for number, action in enumerate(self.spec.actions):
-            self._action(number, action)
+            with _placing_errors(action.span):
+                self._action(number, action)
         for number in self._fair_steps:
             self._fair_step(number)
         everything = list(range(len(self.spec.actions)))
@@ -321,7 +324,8 @@ class SpecFunctionEmitter:
         result = fn.variable("%known")
         for number, item in enumerate(properties):
             unit = SpecUnit("property", item.name)
-            self._predicate(f"{name}.{number}", parameters, item.predicate, unit)
+            with _placing_errors(item.span):
+                self._predicate(f"{name}.{number}", parameters, item.predicate, unit)
 
             def evaluate(number: int = number, item: Property = item) -> None:
                 bit = fn.call(f"{name}.{number}", arguments)
@@ -414,6 +418,15 @@ class SpecFunctionEmitter:
         fn.at(on_trap)
         fn.store("%trap", fn.load(cx.trap_slot))
         fn.give()
+
+
+@contextmanager
+def _placing_errors(span: SourceSpan | None) -> Iterator[None]:
+    """Give a LayoutError a place, if its expression has none."""
+    try:
+        yield
+    except LayoutError as error:
+        raise LayoutError(str(error), error.span or span) from None
 
 
 def state_properties(spec: SpecIR) -> list[Property]:

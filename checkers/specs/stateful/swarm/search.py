@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -39,6 +40,8 @@ _FAIR_STEPS = 200
 _NATIVE_STEPS = 10  # that take as long as one step of `stateful`
 _SMALL_CAPACITY = 16
 """A larger collection gets more capacity only after a round, since it may grow for ever."""
+_WIDENINGS = 2
+"""Times that the inferred types of a translation grow. Later runs stay within them."""
 
 
 def swarm(
@@ -54,12 +57,14 @@ def swarm(
     Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
     """
     searched = 0.0
+    attempts = itertools.count()
 
     # Plain collections need several compilations for more capacity, which would use up the time.
     @retries_with_capacity(SWARM)
     def attempt(instance: Instance, *, properties: Sequence[str] | None) -> CheckResult:
         nonlocal searched
         search = SwarmSearch(instance, properties, budget, progress)
+        search.has_final_types = instance.is_translation and next(attempts) >= _WIDENINGS
         spent = min(searched, _MOST_SPENT * (budget.time_limit or searched))
         search.deadline = Deadline(budget.time_limit, spent)
         try:
@@ -74,6 +79,7 @@ class SwarmSearch(RandomSearch):
     """Draws its runs in native code. Python judges a run again before it counts as a finding."""
 
     engine = SWARM
+    has_final_types = False
 
     def __init__(
         self,
@@ -205,9 +211,11 @@ class SwarmSearch(RandomSearch):
         try:
             self.findings.require_capacity(walk, walk.finding)
         except OutOfCapacity as short:
-            if short.capacity < _SMALL_CAPACITY or trap.kind is not TrapKind.BOUND:
+            is_small = short.capacity < _SMALL_CAPACITY and not self.has_final_types
+            if is_small or trap.kind is not TrapKind.BOUND:
                 raise
-            self._short = self._short or short
+            if not self.has_final_types:
+                self._short = self._short or short
             self._left_out.append(OmissionKind.STOPPED.of(f"runs in which {short}"))
             return True
         return self._goes_past(trap)

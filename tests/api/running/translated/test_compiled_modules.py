@@ -285,3 +285,11 @@ def test_other_engines(options, tmp_path):
     assert result.properties["Drains"] is PropertyVerdict.INCONCLUSIVE
     is_left_out = OmissionKind.UNJUDGED_PROPERTY.of("Drains") in result.omissions
     assert is_left_out == (result.engine == "swarm")
+
+
+def test_random_runs_stay_compiled_if_values_grow_for_ever(tmp_path, monkeypatch):
+    monkeypatch.setattr(samples, "_RUN", 2)
+    monkeypatch.setattr("quorate.checkers.specs.stateful.swarm.search._WIDENINGS", 0)
+    result = checked(queue(tmp_path, most=10**9), engine="swarm", runs=50)
+    assert not result.not_compiled
+    assert "runs in which a value does not fit the inferred types" in result.not_checked
