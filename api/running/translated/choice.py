@@ -73,7 +73,7 @@ class OutlineCheck:
         elif self._compiled is None:
             with suppress(_PilotEnds):
                 return self._piloted()
-        outcome = self._compiled and self._compiled_result(self._compiled)
+        outcome = self._compiled_result(self._compiled) if self._compiled else None
         if isinstance(outcome, CheckResult):
             return outcome
         return replace(self._plain(), second_opinion=outcome)

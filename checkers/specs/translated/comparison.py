@@ -77,7 +77,7 @@ class TranslationCrossCheck(CrossCheck):
         end = time.thread_time() + self._seconds
         has_error = any(isinstance(state, Trap) for state in own)
         theirs: list[MachineState] = []
-        found = []
+        found: list[StatePair] = []
         for state in self._evaluator.each_initial_state():
             if isinstance(state, Trap) or time.thread_time() > end:
                 self._has_gaps = True

@@ -80,9 +80,9 @@ class RandomRuns:
         self._evaluator = evaluator
         self._actions = [evaluator.steps(action.body) for action in specification.actions]
         constraint = specification.constraint
-        self._constraint = constraint and evaluator.predicate(constraint)
+        self._constraint = evaluator.predicate(constraint) if constraint else None
         on_steps = specification.action_constraint
-        self._action_constraint = on_steps and evaluator.predicate(on_steps)
+        self._action_constraint = evaluator.predicate(on_steps) if on_steps else None
         self._chance = random.Random(0)
 
     def starts(self, most: int | None = _STARTS) -> list[State]:
