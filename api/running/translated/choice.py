@@ -105,6 +105,9 @@ class OutlineCheck:
             self._compiled = self._translator.translated(states)
 
     def _end_pilot(self, states: Collection[MachineState]) -> None:
+        from ....checkers.specs.explorer.jit.kernel_code import build_ahead  # It loads LLVM.
+
+        build_ahead()
         self._translate(states)
         if self._compiled is not None:
             raise _PilotEnds

@@ -1,8 +1,9 @@
-"""Two tiers of code: a check starts on code that was made quickly, and goes on with fast code.
+"""Tiers of code: a check starts on code that was made quickly, and goes on with faster code.
 
 Fast code takes a second or more to make, which most checks never earn back. One that is not done
 after a while has it made in another process, searching on meanwhile, and takes it over between two
-calls of the kernels. Both do the same, so a check comes to the same whenever that happens.
+calls of the kernels. All tiers do the same, so a check comes to the same whenever that happens.
+A large spec gets medium code first, of which an edit leaves most in the cache (`jit/units.py`).
 
 Most specs are edited before their next check, so a first search gives up fast code that comes too
 late for it. The seconds of searches on the same code add up in the cache, and a search that is not
@@ -16,11 +17,11 @@ from dataclasses import replace
 
 from ....support.limits import Deadline
 from .compiled import CompiledCheck
-from .jit.background import Build, postpone
-from .jit.codegen import FAST
+from .jit.background import Build, has_spare_core, postpone
+from .jit.codegen import FAST, MEDIUM, QUICK
 from .jit.functions import SpecEntryPoints
 from .jit.kernel_code import BackgroundKernelBuild
-from .jit.native import BackgroundSpecBuild, NativeSpec
+from .jit.native import BackgroundMediumBuild, BackgroundSpecBuild, NativeSpec
 
 PATIENCE = 1.0
 """Seconds of the processor on quickly made code before fast code is worth making: about what it
@@ -32,7 +33,9 @@ LONGER = 0.25
 
 A multiple of the time taken so far.
 """
-_USUAL_SIZE = 100_000  # bytes of quickly made code, beyond which patience grows with the size
+_USUAL_SIZE = 250_000  # characters of LLVM IR, beyond which patience grows with the size
+_COST = {MEDIUM: 0.4, FAST: 1.0}  # of making code, relative to fast code
+_LOSS = {QUICK: 1.0, MEDIUM: 0.25}  # of time in a search, relative to quick code
 _BRIEF = 0.2  # of `PATIENCE`: a shorter search does not count, and a longer one gets fast kernels
 _POLL_SECONDS = 0.01
 
@@ -49,7 +52,8 @@ class JitTierUpgrade:
         self._used = 0.0
         self._earlier = max((spec.source.seconds_searched() for spec in self._todo), default=0)
         self._patience = PATIENCE * max(1, sum(spec.size for spec in self._todo) / _USUAL_SIZE)
-        self._under_way: BackgroundSpecBuild | None = None
+        self._under_way: BackgroundSpecBuild | BackgroundMediumBuild | None = None
+        self._has_spare_core = has_spare_core()
         self._wide = compiled.native.words > 1
         self._kernels: BackgroundKernelBuild | None = None
         self._since = 0.0  # when what is under way was begun
@@ -63,22 +67,33 @@ class JitTierUpgrade:
         if self._used < _BRIEF * PATIENCE:
             return None
         self._renew_kernels()
-        if not self._todo or self._earlier + self._used < self._patience:
-            return None
-        if self._under_way is None:
+        if self._under_way is None and self._todo and self._is_due(self._todo[0]):
             self._since = time.perf_counter()
-            self._under_way = BackgroundSpecBuild.start(self._todo[0])
-        if not self._under_way.done():
+            self._under_way = _next_build(self._todo[0])
+        if self._under_way is None or not self._under_way.done():
             return None
-        self._made[id(self._todo.pop(0))] = self._under_way.finish()
+        made = self._under_way.finish()
         self._under_way = None
-        return None if self._todo else self._functions()
+        self._made[id(self._todo.pop(0))] = made
+        if made.level < FAST:
+            self._todo.append(made)
+        return self._functions()
+
+    def _is_due(self, spec: NativeSpec) -> bool:
+        if spec.level == QUICK and self._has_spare_core:
+            return True
+        return self._used >= self._patience or self._would_have_paid(spec)
+
+    def _would_have_paid(self, spec: NativeSpec) -> bool:
+        """True if all searches together have lost as much time as the next level takes to make."""
+        lost = _LOSS[spec.level] * (self._earlier + self._used)
+        return lost >= _COST[spec.next_level] * self._patience
 
     def _renew_kernels(self) -> None:
         """The search finds faster kernels by itself, once they are there."""
         if self._kernels is None:
             if BackgroundKernelBuild.wanted(self._wide):
-                self._kernels = BackgroundKernelBuild(self._wide)
+                self._kernels = BackgroundKernelBuild.start(self._wide)
         elif self._kernels.done():
             self._kernels.finish()
             self._kernels = None
@@ -92,7 +107,8 @@ class JitTierUpgrade:
 
     def settle(self) -> None:
         """Finish what was begun, if later checks will use it: all do so with the kernels."""
-        begun = (self._kernels, True), (self._under_way, self._earlier > 0)
+        is_needed = self._earlier > 0 and any(map(self._would_have_paid, self._todo[:1]))
+        begun = (self._kernels, True), (self._under_way, is_needed)
         for build, is_awaited in begun:
             if build is None or postpone(build, is_awaited=is_awaited):
                 continue
@@ -118,3 +134,9 @@ class JitTierUpgrade:
             for spec in self._todo:
                 spec.source.note_searched(self._earlier + self._used)
         self._todo = []
+
+
+def _next_build(spec: NativeSpec) -> BackgroundSpecBuild | BackgroundMediumBuild:
+    if spec.next_level == MEDIUM:
+        return BackgroundMediumBuild(spec)
+    return BackgroundSpecBuild.start(spec)

@@ -13,12 +13,11 @@ class TranslationFiles:
 
     def read(self, key: str) -> bytes | None:
         """See `TranslationCache`."""
-        digest, _, data = (cache.read(_path(key)) or b"").partition(b"\n")
-        return data if digest == _digest(data).encode() else None
+        return cache.read_sealed(_path(key))
 
     def write(self, key: str, data: bytes) -> None:
         """See `TranslationCache`."""
-        cache.write(_path(key), _digest(data).encode() + b"\n" + data)
+        cache.write_sealed(_path(key), data)
 
 
 class NoTranslations:
@@ -31,9 +30,5 @@ class NoTranslations:
         """See `TranslationCache`."""
 
 
-def _digest(data: bytes) -> str:
-    return hashlib.sha256(data).hexdigest()
-
-
 def _path(key: str) -> Path:
-    return cache.cache_directory() / f"{_digest(key.encode())[:40]}.ir"
+    return cache.cache_directory() / f"{hashlib.sha256(key.encode()).hexdigest()[:40]}.ir"

@@ -53,6 +53,8 @@ class TranslationInputs:
     def first_instance(self, states: Collection[State], earlier: bytes | None) -> CompiledModule:
         """The translation for a pilot's states, and the hints from before an edit."""
         extremes = ExtremeStates(states)
+        if states and earlier and (same := self._as_before(earlier, extremes.states)):
+            return same
         if states:
             self.runs.walk(extremes.states, extremes, AFTER_PILOT)
         else:
@@ -62,6 +64,20 @@ class TranslationInputs:
                 hints = hints_of(json.loads(earlier))
                 return self.translated(_with_states(hints, extremes.states))
         return self.translated(_with_states(Hints(), extremes.states))
+
+    def _as_before(self, earlier: bytes, states: Iterable[State]) -> CompiledModule | None:
+        """The translation for earlier hints alone, if some states fit it.
+
+        New hints could change the types, and with them the machine code of every action.
+        """
+        hints = hints_of(json.loads(earlier))
+        if not hints.states:
+            return None
+        try:
+            instance = self.translated(hints)
+        except SpecErrors:
+            return None
+        return instance if all(map(instance.translation.admits, states)) else None
 
     def translated(self, hints: Hints) -> CompiledModule:
         """The instance for some hints. Raises SpecErrors."""

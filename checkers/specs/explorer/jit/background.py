@@ -19,6 +19,7 @@ from typing import Protocol
 
 from .....support import lifeline
 from .....support.programs import SupervisedProcess
+from .....support.system import usable_cores
 
 # The other process finds modules where this one does, however this one was started.
 _START = f"""
@@ -116,6 +117,14 @@ def postpone(build: Build, *, is_awaited: bool) -> bool:
     if (builds := _postponed.get(os.getpid())) is not None:
         builds.append((build, is_awaited))
     return builds is not None
+
+
+def has_spare_core() -> bool:
+    """True if a build may begin on the chance that it helps: within `builds_finished_last`.
+
+    Elsewhere the other cores may be running other checks.
+    """
+    return os.getpid() in _postponed and usable_cores() > 1
 
 
 def answer(function: str) -> None:

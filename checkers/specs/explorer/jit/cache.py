@@ -8,6 +8,7 @@ then compiled again, which is said once.
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
 import re
 import tempfile
@@ -95,6 +96,21 @@ def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
         _shrink(path.parent)
         unswept = 0
     _unswept[path.parent] = unswept
+
+
+def read_sealed(path: Path) -> bytes | None:
+    """The content that `write_sealed` has kept; None where there is none, or it is damaged."""
+    seal, _, content = (read(path) or b"").partition(b"\n")
+    return content if seal == _seal(path, content) else None
+
+
+def write_sealed(path: Path, content: bytes) -> None:
+    """Keep an entry with a digest of its name and content."""
+    write(path, _seal(path, content) + b"\n" + content)
+
+
+def _seal(path: Path, content: bytes) -> bytes:
+    return hashlib.sha256(path.name.encode() + content).hexdigest().encode()
 
 
 def _replace(path: Path, content: bytes) -> None:

@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import functools
+import hashlib
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
+import llvmlite
 import llvmlite.binding as llvm
 
 from .background import SubprocessCall
 
 QUICK = 0
+MEDIUM = 1
 FAST = 2
-"""Levels: quickly made code takes a tenth of the time to make, and runs at a quarter of the speed
-of fast code.
+"""Levels. Quick code takes a twentieth of the time of fast code to make, and runs at a quarter of
+its speed. Medium code takes a third of the time, and runs at three quarters of the speed: it has
+good instructions and registers, but nothing is inlined, so each function can be compiled alone.
 """
 
 _LIBRARIES_A_JIT = 64  # it keeps some kilobytes of each library that is gone
@@ -31,6 +36,14 @@ def prepare() -> None:
 def host_processor() -> tuple[str, str]:
     """The name and the features of the processor that we run on."""
     return llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten()
+
+
+@functools.cache
+def generator_version() -> str:
+    """A digest of all that object code depends on, besides its LLVM IR and its level."""
+    versions = llvmlite.__version__, llvm.llvm_version_info
+    facts = repr((versions, llvm.get_default_triple(), host_processor()))
+    return hashlib.sha256(Path(__file__).read_bytes() + facts.encode()).hexdigest()
 
 
 @functools.cache
@@ -65,12 +78,16 @@ class LinkedCode:
     keep: tuple[object, ...]
 
 
-def linked(code: bytes, names: Sequence[str], library: str) -> LinkedCode | None:
+def linked(
+    code: bytes | tuple[bytes, ...], names: Sequence[str], library: str
+) -> LinkedCode | None:
     """Object code in memory; None where it is none, or lacks one of the named functions."""
     number = next(_libraries)
     try:
         jit = _jit(number // _LIBRARIES_A_JIT)
-        builder = llvm.JITLibraryBuilder().add_object_img(code).add_current_process()
+        builder = llvm.JITLibraryBuilder().add_current_process()
+        for image in code if isinstance(code, tuple) else [code]:
+            builder.add_object_img(image)
         for name in names:
             builder.export_symbol(name)
         made = builder.link(jit, f"{library}_{number}")
@@ -102,7 +119,7 @@ def _optimise(module: llvm.ModuleRef, machine: llvm.TargetMachine, level: int) -
     options.slp_vectorization = False
     options.loop_unrolling = level > 1
     builder = llvm.create_pass_builder(machine, options)
-    if level == 0:
+    if level < FAST:
         passes = llvm.create_new_module_pass_manager()
         passes.add_simplify_cfg_pass()
         passes.add_sroa_pass()

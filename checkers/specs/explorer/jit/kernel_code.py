@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ctypes
 import hashlib
+import os
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,8 +19,8 @@ from llvmlite import binding as llvm
 
 from ..control import PREFIX
 from . import bitcode as carried
-from .background import SubprocessCall
-from .cache import cache_directory, read, write
+from .background import SubprocessCall, has_spare_core, postpone
+from .cache import cache_directory, read_sealed, write_sealed
 from .codegen import FAST, QUICK, LinkedCode, host_processor, linked, target_machine
 
 Kernel = Callable[..., int]
@@ -39,7 +40,6 @@ _NAMES = {
 
 _ARGUMENTS = 7  # at most; a C function ignores those that it does not have
 _PROTOTYPE = ctypes.CFUNCTYPE(*[ctypes.c_int64] * (1 + _ARGUMENTS))
-_MAGIC = b"quorate kernels\n"
 
 
 @dataclass(frozen=True)
@@ -52,6 +52,15 @@ class _LoadedKernels:
 
 
 _ready: dict[str, _LoadedKernels] = {}
+_ahead: dict[tuple[int, str], BackgroundKernelBuild] = {}  # by process, since a fork cannot wait
+
+
+def build_ahead() -> None:
+    """Have a spare core make the kernels of a large search, while its spec is being translated."""
+    key = os.getpid(), "wide"
+    if has_spare_core() and key not in _ahead and read_sealed(_path("wide", FAST)) is None:
+        _ahead[key] = BackgroundKernelBuild(wide=True)
+        postpone(_ahead[key], is_awaited=False)
 
 
 def load_kernels(wide: bool) -> dict[str, Kernel]:
@@ -61,6 +70,8 @@ def load_kernels(wide: bool) -> dict[str, Kernel]:
 
 def kernels_of(family: str, level: int) -> dict[str, Kernel]:
     """The best kernels of a family by now, by name. They are compiled if none has this level."""
+    if (build := _ahead.get((os.getpid(), family))) and build.done():
+        build.finish()
     found = _ready.get(family)
     if found is None or found.level < level:
         found = _kept(family, FAST) or _kept(family, level)
@@ -75,11 +86,17 @@ class BackgroundKernelBuild:
 
     def __init__(self, wide: bool) -> None:
         self._family = _family(wide)
+        self._is_finished = False
         self._bitcode = _bitcode(self._family)
         try:
             self._call: SubprocessCall | None = SubprocessCall(f"{__name__}:fast", self._bitcode)
         except OSError:
             self._call = None
+
+    @classmethod
+    def start(cls, wide: bool) -> BackgroundKernelBuild:
+        """The build that `build_ahead` has begun, or a new one."""
+        return _ahead.get((os.getpid(), _family(wide))) or cls(wide)
 
     @staticmethod
     def wanted(wide: bool) -> bool:
@@ -93,11 +110,16 @@ class BackgroundKernelBuild:
 
     def finish(self) -> None:
         """Have `load_kernels` give the fast ones from now on, in later processes too."""
+        if self._is_finished:
+            return
+        self._is_finished = True
         code = None if self._call is None else self._call.answer()
         _ready[self._family] = _new(self._family, FAST, code or fast(self._bitcode))
 
     def give_up(self) -> None:
         """Do without."""
+        self._is_finished = True
+        _ahead.pop((os.getpid(), self._family), None)
         if self._call is not None:
             self._call.give_up()
 
@@ -117,7 +139,7 @@ def _bitcode(family: str) -> bytes:
     if known is not None:
         return known
     path = cache_directory() / f"kernels-{family}-{_digest(family, str(carried.versions()))}.bc"
-    known = _checked(read(path))
+    known = read_sealed(path)
     if known is None:
         import logging  # only needed here, and slow to import
 
@@ -127,7 +149,7 @@ def _bitcode(family: str) -> bytes:
             llvmlite.__version__,
         )
         known = carried.made(family)
-        write(path, _sealed(known))
+        write_sealed(path, known)
     return known
 
 
@@ -142,7 +164,7 @@ def _new(family: str, level: int, code: bytes) -> _LoadedKernels:
     """Code made just now: ready to be called, and kept for next time."""
     kernels = _linked(family, level, code)
     assert kernels is not None, "kernels made just now cannot be loaded"
-    write(_path(family, level), _sealed(code))
+    write_sealed(_path(family, level), code)
     return kernels
 
 
@@ -169,7 +191,7 @@ def _kernel(code: LinkedCode, symbol: str) -> Kernel:
 
 
 def _kept(family: str, level: int) -> _LoadedKernels | None:
-    code = _checked(read(_path(family, level)))
+    code = read_sealed(_path(family, level))
     return None if code is None else _linked(family, level, code)
 
 
@@ -189,17 +211,3 @@ def _digest(family: str, *facts: str) -> str:
     ):
         digest.update(item.encode() + b"\0")
     return digest.hexdigest()[:24]
-
-
-def _checked(data: bytes | None) -> bytes | None:
-    """The code of a cache entry; None where there is none, or where it is damaged."""
-    if data is None:
-        return None
-    head, digest, code = data[: len(_MAGIC)], data[len(_MAGIC) :][:32], data[len(_MAGIC) + 32 :]
-    if head != _MAGIC or hashlib.sha256(code).digest() != digest:
-        return None
-    return code
-
-
-def _sealed(code: bytes) -> bytes:
-    return _MAGIC + hashlib.sha256(code).digest() + code

@@ -35,12 +35,10 @@ from __future__ import annotations
 import functools
 import hashlib
 import json
+import marshal
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-
-import llvmlite
-import llvmlite.binding as llvm
 
 from .....language.ir.bounds import bounds
 from .....language.ir.nodes import SpecIR, TrapKind
@@ -56,9 +54,19 @@ from ..lowering.llvm_builder import LlvmModule
 from ..lowering.statements import conditionals
 from ..states.codec import StateCodec
 from ..states.layout import StateLayout
+from . import units
 from .background import SubprocessCall
-from .cache import cache_directory, read, write
-from .codegen import FAST, QUICK, LinkedCode, host_processor, linked, object_code, start_object_code
+from .cache import cache_directory, read, read_sealed, write, write_sealed
+from .codegen import (
+    FAST,
+    MEDIUM,
+    QUICK,
+    LinkedCode,
+    generator_version,
+    linked,
+    object_code,
+    start_object_code,
+)
 from .fingerprint import fingerprint
 
 MOST_PROPERTIES = 64
@@ -91,7 +99,7 @@ class NativeSpec:
     addresses: Mapping[str, int]
     level: int
     size: int
-    """Bytes of object code."""
+    """Characters of LLVM IR."""
     from_cache: bool
     source: _CompilationInput = field(repr=False, compare=False)
     _code: object = field(repr=False, compare=False)
@@ -111,6 +119,11 @@ class NativeSpec:
         """The words that `expand` counts in: for actions, bounds, branches, marks; at least one."""
         marked = marks.WORDS * marks.starts(self.spec)[-1] if self.source.marked else 0
         return max(1, len(self.spec.actions) + len(self.bounds) + len(self.branches) + marked)
+
+    @property
+    def next_level(self) -> int:
+        """The level to compile next. Fast code of a small spec is made soon enough."""
+        return MEDIUM if self.level == QUICK and self.size >= units.LARGE_MODULE else FAST
 
     @property
     def sites(self) -> tuple[str, ...]:
@@ -178,7 +191,7 @@ def compile_quickly(
     sites: tuple[str, ...] = (),
     compared: ComparedUnits = NOTHING_COMPARED,
 ) -> NativeSpec:
-    """Fast code where the cache has it, else code that is made quickly. See `compile_instance`.
+    """The best code that the cache has, else code that is made quickly. See `compile_instance`.
 
     `layout` is that of the states, where it is not the usual one of the variables. What is needed
     `once` is neither looked for in the cache nor kept there. Of an `abstract` spec, which another
@@ -191,7 +204,7 @@ def compile_quickly(
     )
     if once:
         return source.compiled(QUICK, kept=False)
-    return source.kept(FAST) or source.kept(QUICK) or source.compiled(QUICK)
+    return source.kept(FAST) or source.kept(MEDIUM) or source.kept(QUICK) or source.assembled()
 
 
 @dataclass(frozen=True)
@@ -220,13 +233,24 @@ class BackgroundSpecBuild:
         code = None if self.call is None else self.call.answer()
         if code is None:
             code = object_code(self.text.text, FAST)
-        entry = _CachedObjectCode(self.text.names, self.text.traps, code)
-        return self.spec.source.linked(FAST, entry)
+        return self.spec.source.linked(FAST, (code,))
 
     def give_up(self) -> None:
         """Do without."""
         if self.call is not None:
             self.call.give_up()
+
+
+class BackgroundMediumBuild(units.BackgroundUnits):
+    """Medium code for a spec, under way in other processes."""
+
+    def __init__(self, spec: NativeSpec) -> None:
+        super().__init__(spec.source.text.units, units.UnitCache(spec.source.folder))
+        self._source = spec.source
+
+    def finish(self) -> NativeSpec:
+        """Wait for the code, cache it, and return the spec that uses it."""
+        return self._source.linked(MEDIUM, self.objects())
 
 
 # Compiling
@@ -238,7 +262,8 @@ class _CachedObjectCode:
 
     names: tuple[str, ...]
     traps: tuple[Trap, ...]
-    code: bytes
+    code: tuple[bytes, ...]
+    size: int
 
 
 @dataclass(frozen=True)
@@ -248,6 +273,11 @@ class LlvmModuleText:
     text: str
     names: tuple[str, ...]
     traps: tuple[Trap, ...]
+
+    @functools.cached_property
+    def units(self) -> tuple[str, ...]:
+        """The same functions in several modules."""
+        return units.split(self.text)
 
 
 def module_text(
@@ -325,14 +355,14 @@ class _CompilationInput:
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""
         key = self.key(level)
-        entry = _load(self.folder / f"{key}.obj", key)
+        entry = _load(self.folder / f"{key}.obj")
         code = None if entry is None else linked(entry.code, entry.names, f"spec_{key}")
         if entry is None or code is None:
             return None
         return self._native(level, entry, code, from_cache=True)
 
     def seconds_searched(self) -> float:
-        """The processor time of earlier searches on the quickly made code."""
+        """The processor time of earlier searches without fast code."""
         try:
             return float(read(self.folder / f"{self.key(QUICK)}.json") or 0)
         except ValueError:
@@ -344,17 +374,22 @@ class _CompilationInput:
 
     def compiled(self, level: int, *, kept: bool = True) -> NativeSpec:
         """The code of a level, made now."""
-        text = self.text
-        entry = _CachedObjectCode(text.names, text.traps, object_code(text.text, level))
-        return self.linked(level, entry, kept=kept)
+        return self.linked(level, (object_code(self.text.text, level),), kept=kept)
 
-    def linked(self, level: int, entry: _CachedObjectCode, *, kept: bool = True) -> NativeSpec:
+    def assembled(self) -> NativeSpec:
+        """Code that is made quickly. A large spec reuses that of its unchanged functions."""
+        if len(self.text.text) < units.LARGE_MODULE:
+            return self.compiled(QUICK)
+        return self.linked(*units.UnitCache(self.folder).best(self.text.units))
+
+    def linked(self, level: int, objects: tuple[bytes, ...], *, kept: bool = True) -> NativeSpec:
         """Code made just now: ready to be called, and kept for next time."""
+        entry = _CachedObjectCode(self.text.names, self.text.traps, objects, len(self.text.text))
         key = self.key(level)
         code = linked(entry.code, entry.names, f"spec_{key}")
         assert code is not None, "object code made just now cannot be loaded"
         if kept:
-            _save(self.folder / f"{key}.obj", key, entry)
+            _save(self.folder / f"{key}.obj", entry)
         return self._native(level, entry, code, from_cache=False)
 
     def _native(
@@ -372,7 +407,7 @@ class _CompilationInput:
             subsets=self.subsets,
             addresses=code.addresses,
             level=level,
-            size=len(entry.code),
+            size=entry.size,
             from_cache=from_cache,
             source=self,
             _code=code,
@@ -389,7 +424,7 @@ def _compiler() -> str:
     A number to be raised by hand is forgotten, and code that is out of date gives wrong counts.
     """
     folder = Path(__file__).parents[1]
-    own = [folder / "states/layout.py", folder / "jit/codegen.py", Path(__file__)]
+    own = [folder / "states/layout.py", folder / "jit/units.py", Path(__file__)]
     files = [*sorted((folder / "lowering").glob("*.py")), *own]
     for part in ("ir", "evaluation", "symmetry"):
         files += sorted((ROOT / "language" / part).rglob("*.py"))
@@ -403,10 +438,7 @@ def _compiler() -> str:
 def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout | None) -> str:
     facts = [
         _compiler(),
-        llvmlite.__version__,
-        ".".join(map(str, llvm.llvm_version_info)),
-        llvm.get_default_triple(),
-        *host_processor(),
+        generator_version(),
         repr(subsets),
         "" if layout is None else repr([(p.word, p.shift) for p in layout.parts.values()]),
         fingerprint(ir),
@@ -414,25 +446,17 @@ def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout
     return "\0".join(facts)
 
 
-def _load(path: Path, key: str) -> _CachedObjectCode | None:
+def _load(path: Path) -> _CachedObjectCode | None:
     """A cache entry; None where there is none, or not a sound one."""
     try:
-        header, _, code = (read(path) or b"").partition(b"\n")
-        facts = json.loads(header)
-        if facts["key"] != key or facts["sha256"] != hashlib.sha256(code).hexdigest():
-            return None
-        traps = tuple(Trap(TrapKind(kind), *rest) for kind, *rest in facts["traps"])
-        return _CachedObjectCode(tuple(facts["names"]), traps, code)
-    except (ValueError, KeyError, TypeError):
+        names, plain_traps, code, size = marshal.loads(read_sealed(path) or b"")
+    except (EOFError, ValueError):
         return None
+    traps = tuple(Trap(TrapKind(kind), *rest) for kind, *rest in json.loads(plain_traps))
+    return _CachedObjectCode(names, traps, code, size)
 
 
-def _save(path: Path, key: str, entry: _CachedObjectCode) -> None:
+def _save(path: Path, entry: _CachedObjectCode) -> None:
     """Keep an entry for next time; where that is not possible, it is compiled again."""
-    facts = {
-        "key": key,
-        "sha256": hashlib.sha256(entry.code).hexdigest(),
-        "names": entry.names,
-        "traps": [(t.kind.value, t.subject, t.message, t.line) for t in entry.traps],
-    }
-    write(path, json.dumps(facts).encode() + b"\n" + entry.code)
+    traps = json.dumps([(t.kind.value, t.subject, t.message, t.line) for t in entry.traps])
+    write_sealed(path, marshal.dumps((entry.names, traps, entry.code, entry.size)))

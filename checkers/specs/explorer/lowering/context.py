@@ -80,7 +80,8 @@ class LoweringContext:
     after: dict[str, MemoryLocation] = field(default_factory=dict)
     locals: dict[str, LlvmValue | MemoryLocation] = field(default_factory=dict)
     left_out: Mapping[str, Pointer] = field(default_factory=dict)
-    arms: Mapping[int, Pointer] = field(default_factory=dict)
+    arms: Mapping[int, int] = field(default_factory=dict)
+    first_arm: Pointer = ""  # the counter to which `arms` are relative
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
     on_overflow: str = ""
@@ -110,7 +111,7 @@ class LoweringContext:
         return write
 
     def _trap(self, number: int, handler: str) -> None:
-        self.fn.store(self.trap_slot, number)
+        self.fn.store(self.trap_slot, self.fn.serial(number))
         self.fn.jump(handler)
 
     def overflow(self, subject: str) -> Refuse:

@@ -197,20 +197,18 @@ class SpecFunctionEmitter:
         # Behind the counters of the actions.
         first = len(self.spec.actions) - number
         cx.left_out = {
-            beyond: fn.offset("%taken", first + self.bounds.index(beyond))
+            beyond: fn.offset("%taken", fn.serial(first + self.bounds.index(beyond)))
             for beyond in dict.fromkeys(bounds_of(action.body))
         }
-        cx.arms = {
-            id(stmt): fn.offset("%taken", first + len(self.bounds) + 2 * at)
-            for at, (name, stmt) in enumerate(self.ifs)
-            if name == action.name
-        }
+        if ifs := [at for at, (name, _) in enumerate(self.ifs) if name == action.name]:
+            cx.first_arm = fn.offset("%taken", fn.serial(first + len(self.bounds) + 2 * ifs[0]))
+            cx.arms = {id(self.ifs[at][1]): 2 * (at - ifs[0]) for at in ifs}
         behind = first + len(self.bounds) + 2 * len(self.ifs)
 
         def at_binding(after: str) -> None:
             cx.step_ends_at(after)
             if self.roles:
-                place = fn.offset("%taken", behind)
+                place = fn.offset("%taken", fn.serial(behind))
                 own = [
                     at
                     for at, role in enumerate(self.roles)

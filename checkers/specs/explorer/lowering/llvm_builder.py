@@ -44,6 +44,9 @@ _COMPARE: dict[str, Callable[[int, int], bool]] = {
 _NEUTRAL_RIGHT = {"add": 0, "sub": 0, "mul": 1, "or": 0, "xor": 0, "shl": 0, "lshr": 0, "udiv": 1}
 _NEUTRAL_LEFT = {"add": 0, "mul": 1, "or": 0, "xor": 0}
 
+SERIAL = " ; serial"
+"""The comment that marks a `serial` number."""
+
 INTRINSICS = """\
 declare i64 @llvm.ctpop.i64(i64)
 declare i64 @llvm.cttz.i64(i64, i1)
@@ -202,6 +205,10 @@ class LlvmFunction:
         name = f"%v{self._count}"
         self._write(f"{name} = {text}")
         return name
+
+    def serial(self, number: int) -> Word:
+        """A constant that an edit of another function may change: see `jit/units.py`."""
+        return self._named(f"add i64 0, {number}{SERIAL}")
 
     def op(self, name: str, a: Word, b: Word) -> Word:
         """An arithmetic or logical instruction on words."""

@@ -257,7 +257,7 @@ class StatementEmitter:
     def _count(self, stmt: nodes.If, arm: int) -> None:
         fn = self.cx.fn
         if (first := self.cx.arms.get(id(stmt))) is not None:
-            counter = fn.offset(first, arm)
+            counter = fn.offset(self.cx.first_arm, first + arm)
             fn.store(counter, fn.add(fn.load(counter), 1))
 
     def _all(self, body: tuple[nodes.Stmt, ...], following: str) -> None:
