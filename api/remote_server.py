@@ -1,4 +1,4 @@
-"""The other end of `catalog.remote`: run with MODEL and NAME, it serves that adapter."""
+"""The other end of `catalog.releases.remote`: run with MODEL and NAME, it serves that adapter."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..harness.adapter import Adapter, NondeterministicStep, StepRefused
 from ..harness.user_errors import error_line, raised_by_code
 from ..support.errors import UsageError
 from .catalog.registry import find
-from .catalog.remote import RemoteAdapterError
+from .catalog.releases.remote import RemoteAdapterError
 
 _OFFERED = ("begin", "effects", "violates", "hidden", "quiet", "tears")
 """Optional methods of a session."""

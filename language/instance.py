@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -51,7 +51,6 @@ from .values.universe import Universe
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .bound_parameters import SizeAttributes
     from .cpython.machine import SpecMachine
-    from .translated import TranslationCache, Translator
 
 _Properties = dict[str, tuple[Callable[..., Any], type | None]]
 
@@ -131,25 +130,13 @@ class Instance:
 
     @property
     def is_translatable(self) -> bool:
-        """True for an outline that has a `translator`."""
+        """True for a `TranslatableInstance` that has states to search."""
         return False
 
     @property
     def is_translation(self) -> bool:
-        """True for what a `translator` gives. Its counterexamples are confirmed on the outline."""
+        """True for a `TranslatedInstance`. Its counterexamples are confirmed on the outline."""
         return False
-
-    def translator(
-        self,
-        properties: Sequence[str] | None,
-        cache: TranslationCache,
-        *,
-        view: bool = False,
-        fairness: bool = False,
-        symmetry: bool = False,
-    ) -> Translator:
-        """The source of compiled code for one search, which can use these parts of the spec."""
-        raise NotImplementedError
 
     def own_observable(self) -> ObservableSemantics | None:
         """The semantics for the judge of code, unless a class or an IR gives it."""

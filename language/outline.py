@@ -55,6 +55,16 @@ def inspector_of(spec: SpecIR) -> SourceInspector | None:
     return spec.semantics.inspector if isinstance(spec, SpecOutline) else None
 
 
+def class_machine_of(outline: SpecIR) -> SpecMachine:
+    """The machine behind the outline of a class."""
+    from .cpython.machine import SpecMachine
+
+    assert isinstance(outline, SpecOutline)
+    machine = outline.semantics.machine
+    assert isinstance(machine, SpecMachine)
+    return machine
+
+
 def judges_start(claim: Property) -> bool:
     """True for a claim about steps that an initial state can violate too."""
     return isinstance(claim, UncompiledProperty) and claim.initially

@@ -49,6 +49,22 @@ class Translator(Protocol):
         """The translation that has these `capacities`."""
 
 
+class TranslatableInstance(Instance, ABC):
+    """An outline that a search can have translated."""
+
+    @abstractmethod
+    def translator(
+        self,
+        properties: Sequence[str] | None,
+        cache: TranslationCache,
+        *,
+        view: bool = False,
+        fairness: bool = False,
+        symmetry: bool = False,
+    ) -> Translator:
+        """The source of compiled code for one search, which can use these parts of the spec."""
+
+
 class Unforeseen(OutOfCapacity):
     """A trap that only the translation has, in the action, claim or fairness `subject`.
 

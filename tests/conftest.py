@@ -12,7 +12,8 @@ import pytest
 from _pytest import runner
 from hypothesis import settings
 
-from quorate.api.catalog import packages, registry
+from quorate.api.catalog import registry
+from quorate.api.catalog.releases import packages
 from quorate.harness.servers import leases
 from quorate.language import instantiate
 from quorate.language.base.stack import on_large_stack

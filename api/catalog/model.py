@@ -38,9 +38,9 @@ from .manifest import (
     Manifest,
 )
 from .objects import held, module_of
-from .packages import installed
 from .properties import PropertyInfo, module_beside
-from .remote import RemoteAdapter
+from .releases.packages import installed
+from .releases.remote import RemoteAdapter
 
 _WITNESSES = (PropertyKind.SOMETIMES.value, PropertyKind.SOMETIMES_STEP.value)
 

@@ -21,8 +21,8 @@ from ..arguments import PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
 from ..catalog.objects import IN_MEMORY
-from ..catalog.packages import versions
 from ..catalog.registry import AdapterNeeded, Model
+from ..catalog.releases.packages import versions
 from ..judging.bisection import BisectStepResult, BisectVerdict, VersionBisection
 from ..observer import progress_meter
 from ..progress import ProgressCallback

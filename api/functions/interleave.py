@@ -22,7 +22,7 @@ from ..calls import api_function
 from ..catalog.loading import load_module, member, split
 from ..catalog.notebooks import require_source
 from ..catalog.objects import held
-from ..catalog.packages import importing_releases
+from ..catalog.releases.packages import importing_releases
 from ..figures import Figure
 from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
 from ..judging.schedules import judge_schedules

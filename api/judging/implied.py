@@ -27,12 +27,12 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     entry = InstanceWithoutManifest(called, parameters)
     if (files := split_module(model.name)) is not None:
         file, cfg = files
-        home = (model.manifest.path if model.manifest else file).parent
+        folder = (model.manifest.path if model.manifest else file).parent
         return _manifest(
             model,
             file,
             file.name,
-            replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, home)),
+            replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, folder)),
         )
     module = module_of(model.spec)
     file = Path(getattr(module, "__file__", None) or IN_MEMORY)

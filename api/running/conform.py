@@ -32,7 +32,7 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
-from ..catalog.remote import RemoteAdapter
+from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code

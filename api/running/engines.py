@@ -17,6 +17,7 @@ from ...language.ir.capacity import Key
 from ...language.ir.nodes import PropertyKind, TrapKind
 from ...language.obstacles import obstacle_lines
 from ...language.outline import SLOWER
+from ...language.translated import TranslatableInstance
 from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.omissions import OmissionKind
@@ -390,7 +391,7 @@ def _with_seed(
         instance = build(model, settings.parameters, settings.flaws).watched(watched)
     else:
         instance = under_python(model, settings.parameters, settings.flaws)
-    if compiled and instance.is_translatable:
+    if compiled and isinstance(instance, TranslatableInstance):
         from ...checkers.specs.translated.cache import NoTranslations
 
         translator = instance.translator(settings.properties, NoTranslations())

@@ -8,7 +8,8 @@ from __future__ import annotations
 import argparse
 import sys
 
-from ...api.catalog import packages, registry
+from ...api.catalog import registry
+from ...api.catalog.releases import packages
 from ...api.running.nodes import guides_of, tester_of
 from ...checkers.code.nodes.campaign import run_campaign
 from ...checkers.code.nodes.results import NodeResult

@@ -10,11 +10,11 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...language.cpython.semantics import CPythonSemantics
 from ...language.evaluation.evaluator import IREvaluator
 from ...language.ir.nodes import Fairness, Kind
 from ...language.ir.walk import state_written
 from ...language.progress import FairnessObligation, obligations_met
+from ...language.semantics import OutlineSemantics
 from ...language.values.core import Node
 from ...language.values.labels import Label, Trap
 from ...traces.claims.lassos import LassoCycle, obligations_of
@@ -33,7 +33,7 @@ class LassoExitTester:
 
     loop: LassoCycle
     run: SessionRun
-    evaluator: IREvaluator | CPythonSemantics
+    evaluator: IREvaluator | OutlineSemantics
     trusted: Collection[str | Kind]
 
     def require_fair(self) -> None:

@@ -15,6 +15,7 @@ from ..inspection import SpecVariants
 from ..instance import Instance
 from ..ir import nodes
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
+from ..translated import TranslatableInstance, TranslationCache, Translator
 from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
 from .core.order import ValueOrder
 from .core.specification import ConfiguredModule, Specification
@@ -30,7 +31,6 @@ from .syntax.configuration import Assignment, parse_configuration
 if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
     from ..semantics import ObservableSemantics
-    from ..translated import TranslationCache, Translator
 
 
 @dataclass(frozen=True)
@@ -150,7 +150,7 @@ class ModuleSource:
 
 
 @dataclass(frozen=True, kw_only=True)
-class ModuleInstance(Instance):
+class ModuleInstance(TranslatableInstance):
     """An instance of a module. Its IR is always an outline."""
 
     source: ModuleSource
@@ -176,7 +176,7 @@ class ModuleInstance(Instance):
         fairness: bool = False,
         symmetry: bool = False,
     ) -> Translator:
-        """See `Instance`."""
+        """See `TranslatableInstance`."""
         from .compiled.translator import ModuleTranslator, restricted
 
         semantics = self.evaluator()

@@ -12,6 +12,7 @@ from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap
 from .core import terms
 from .core.specification import Specification
+from .core.structure import parts_of
 from .core.uses import Level, UseTable
 from .core.values import Function, ModelValue, function_of, pairs_of
 from .evaluation.evaluator import Evaluator
@@ -123,7 +124,8 @@ class ObservableModule(ModuleSemantics):
         last = self.assigned(states[-1], {key: values[key] for key in read & values.keys()})
         if last is None:
             raise TypeError(f"{name} reads a value that TLA+ does not have")
-        return ClaimValue(self.holds(name, *states[:-1], last), read)
+        holds = self.holds(name, states[0], last) if len(states) > 1 else self.holds(name, last)
+        return ClaimValue(holds, read)
 
     def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
         """See `ObservableSemantics`. A string with the name of a model value stands for that."""
@@ -155,12 +157,7 @@ class ObservableModule(ModuleSemantics):
 
 def in_constraints(specification: Specification) -> set[str]:
     """The constants that the constraints use."""
-    waiting = list(filter(None, [specification.constraint, specification.action_constraint]))
-    reached: set[terms.Definition] = set()
-    for term in waiting:
-        waiting += terms.subterms(term)
-        if isinstance(term, terms.Call) and term.definition not in reached:
-            reached.add(term.definition)
-            waiting.append(term.definition.body)
+    parts = parts_of((specification.constraint, specification.action_constraint))
+    reached = {part for part in parts if isinstance(part, terms.Definition)}
     constants = specification.module.constants
     return {name for name, definition in constants.items() if definition in reached}

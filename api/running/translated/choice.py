@@ -6,7 +6,6 @@ import os
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from ....checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion
 from ....checkers.specs.cpython.search import CPythonStateSearch
@@ -15,6 +14,7 @@ from ....checkers.specs.translated.pilot import Pilot
 from ....language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
 from ....language.instance import Instance
 from ....language.machine import MachineState
+from ....language.translated import TranslatableInstance, TranslatedInstance
 from ....support.errors import UsageError
 from ....support.escaping import plain
 from ....support.files import from_here
@@ -22,9 +22,6 @@ from ...catalog.registry import Model
 from ...catalog.settings import CheckSettings
 from ...observer import doing, progress_meter
 from ..engines import EXPLORE, OF_STORES, CheckLimits, answer, in_place_of
-
-if TYPE_CHECKING:
-    from ....language.translated import TranslatedInstance
 
 
 def always_compiles() -> bool:
@@ -51,6 +48,7 @@ class OutlineCheck:
     quiet: bool
 
     def __post_init__(self) -> None:
+        assert isinstance(self.instance, TranslatableInstance)
         self._translator = self.instance.translator(
             self.settings.properties,
             NoTranslations() if self.engine == SWARM else TranslationFiles(),

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
+from typing import TypeGuard
 
 from ....harness.lockstep.torn_steps import holds_message
 from ....language.base.kinds import Kind
@@ -48,14 +49,14 @@ def only_lacks(ours: Value, theirs: Value, taken: Sequence[Value]) -> bool:
     return _is_part(theirs, [*ours, *taken])
 
 
-def _is_bag(value: Value) -> bool:
+def _is_bag(value: Value) -> TypeGuard[Mapping[Value, int]]:
     """True for a bag of TLA+, which is a function from its elements to their numbers."""
     if isinstance(value, TlaFunction):
         return all(type(copies) is int for copies in value.values())
     return bool(value == ())
 
 
-def _has_channels(value: Value) -> bool:
+def _has_channels(value: Value) -> TypeGuard[Sequence[Value]]:
     """True for a function from the nodes `1..n` to their messages."""
     is_function = isinstance(value, TlaSequence)
     return is_function and all(isinstance(part, tuple | frozenset) for part in value)

@@ -139,9 +139,10 @@ def _of_step(
 
 def _not_added(event: LogEvent) -> tuple[str, ...]:
     """Describe elements logged as added that were present, but which the step did not add."""
+    additions: list[tuple[LoggedValue, Pattern]] = [*event.added, *event.untyped_additions]
     return tuple(
-        f"{_name(one)}: the step does not add {short(told_text(told))}"
-        for one, told in (*event.added, *event.untyped_additions)
+        f"{_name(logged)}: the step does not add {short(told_text(told))}"
+        for logged, told in additions
     )
 
 

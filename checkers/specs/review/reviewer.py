@@ -17,7 +17,7 @@ from ....language.instance import Instance
 from ....language.ir import nodes
 from ....language.ir.capacity import Key, OutOfCapacity
 from ....language.ir.walk import find, parts_of, rewritten
-from ....language.outline import SpecOutline, inspector_of
+from ....language.outline import SpecOutline, class_machine_of, inspector_of
 from ....language.progress import assumed_fairness
 from ....language.retries import with_capacity
 from ....support.errors import UsageError
@@ -559,7 +559,7 @@ def _without_fairness(instance: Instance, steps: Sequence[str]) -> Instance:
     if variants := instance.variants():
         return variants.with_unfair(steps)
     if isinstance(instance.ir, SpecOutline):
-        rules = instance.ir.semantics.machine.rules.fairness
+        rules = class_machine_of(instance.ir).rules.fairness
         rules |= {name: replace(one, actions=rest(one.actions)) for name, one in rules.items()}
     fairness = tuple(replace(one, actions=rest(one.actions)) for one in instance.ir.fairness)
     return instance.edited(lambda ir: replace(ir, fairness=fairness))

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Self, TypeVar
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....language.outline import SpecOutline
+from ....language.outline import class_machine_of
 from ....support.errors import UsageError
 from ....support.limits import Limit
 from ....support.processes import BackgroundTask, ProcessDied
@@ -147,9 +147,6 @@ class BackgroundCrossCheck(BackgroundComparison):
         def compare() -> CrossCheck:
             from .comparison import CompilerCrossCheck
 
-            outline = python().ir
-            assert isinstance(outline, SpecOutline)
-            machine = outline.semantics.machine
-            return CompilerCrossCheck(instance, machine, properties)
+            return CompilerCrossCheck(instance, class_machine_of(python().ir), properties)
 
         super().__init__(instance, compare, seconds)

@@ -10,7 +10,7 @@ from ....language.declare.flaws import with_flaws
 from ....language.declare.processes import CURSOR, UNWINDING, expansion_of
 from ....language.evaluation.traps import is_unfollowed
 from ....language.instance import Instance
-from ....language.outline import SpecOutline
+from ....language.outline import class_machine_of
 from ....support.omissions import OmissionKind
 from ....support.processes import BackgroundTask
 from ....traces.trace import stored
@@ -141,6 +141,4 @@ def _following(instance: Instance, violation: Violation) -> BackgroundTask[Corou
 def _cross_check(instance: Instance) -> CoroutineCrossCheck:
     from .coroutines import CoroutineCrossCheck
 
-    outline = uncompiled(instance).ir
-    assert isinstance(outline, SpecOutline)
-    return CoroutineCrossCheck(outline.semantics.machine)
+    return CoroutineCrossCheck(class_machine_of(uncompiled(instance).ir))

@@ -22,7 +22,7 @@ def premise_of(claim: Term) -> Term | None:
             inner = premise_of(conclusion)
             return premise if inner is None else joined(AND, [premise, inner])
         case Builtin("/\\", conjuncts):
-            premises = list(filter(None, map(premise_of, conjuncts)))
+            premises = [found for found in map(premise_of, conjuncts) if found is not None]
             return joined(OR, premises) if premises and len(premises) == len(conjuncts) else None
         case Binding(Binder.FORALL):
             body = premise_of(claim.body) or Literal(TRUE, claim.span)

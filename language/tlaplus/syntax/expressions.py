@@ -98,7 +98,7 @@ class ExpressionParser(TokenCursor):
         while start > 0 and self.tokens[start].kind != "==":
             start -= 1
         stray = None
-        columns = set()
+        columns: set[tuple[str, int]] = set()
         for position in range(start + 1, self.position + 1):
             before, token = self.tokens[position - 1 : position + 1]
             if token.kind in BULLETS:

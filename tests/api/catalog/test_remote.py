@@ -12,9 +12,10 @@ from typing import Any
 
 import pytest
 
-from quorate.api.catalog import registry, remote
+from quorate.api.catalog import registry
 from quorate.api.catalog.built_in import CORPUS
-from quorate.api.catalog.remote import RemoteAdapter, RemoteAdapterError
+from quorate.api.catalog.releases import remote
+from quorate.api.catalog.releases.remote import RemoteAdapter, RemoteAdapterError
 from quorate.api.remote_server import _AdapterServer, serve
 from quorate.api.running.instances import build
 from quorate.api.running.replay import load

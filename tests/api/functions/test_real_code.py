@@ -252,7 +252,7 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
         result = api.interleave("program.py:run", releases=[release], schedules=1)
         return result.outcome, [doubt.kind for doubt in result.doubts]
 
-    monkeypatch.setattr("quorate.api.catalog.packages.installed", installed)
+    monkeypatch.setattr("quorate.api.catalog.releases.packages.installed", installed)
     Path("program.py").write_text("from shop import VERSION\ndef run(): assert VERSION == 2\n")
     assert outcome("shop==2") == ("nothing found", [])
     assert outcome("shop==1") == ("failed", [])

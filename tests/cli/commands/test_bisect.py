@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.api.catalog import packages
+from quorate.api.catalog.releases import packages
 from quorate.api.judging.bisection import BisectStepResult, VersionBisection
 from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate

@@ -40,7 +40,8 @@ class _Scalars(LazySet):
         self._least = least
 
     def has(self, value: Value) -> bool:
-        if type(value) is not self._kind:
+        kind = type(value)
+        if kind is not self._kind:
             return self.foreign(value)
         return self._least is None or bool(value >= self._least)
 

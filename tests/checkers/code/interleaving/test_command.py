@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.api.catalog import packages
+from quorate.api.catalog.releases import packages
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth
 

@@ -1,0 +1,1 @@
+"""Installs releases of a package, and runs adapters on them."""
