@@ -19,7 +19,7 @@ from .catalog.imports import require_unedited
 from .catalog.objects import hold
 
 if TYPE_CHECKING:
-    from .catalog.registry import Model
+    from .catalog.model import Model
 
 PathLike = str | os.PathLike[str]
 SpecLike = type[Spec] | PathLike

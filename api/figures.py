@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ..reports.summaries import NodeSummary
     from ..support.results import CommandResult
     from ..traces.trace import Trace
-    from .catalog.registry import Model
+    from .catalog.model import Model
     from .running.causes import DivergenceCause
 
 # A notebook keeps its outputs in its file, so their size is bounded.

@@ -21,7 +21,7 @@ from .spec_errors import SpecErrorEntry, distinct_errors
 if TYPE_CHECKING:
     from ..language.instance import Instance
     from ..traces.itf.document import ItfDocument
-    from .catalog.registry import Model
+    from .catalog.model import Model
     from .running.nodes.verdict import NodeReport
 
 

@@ -17,7 +17,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.model import Model
+from ..api.catalog.registry import from_manifest, manifests
 from ..api.catalog.settings import resolve_settings
 from ..api.running.instances import build
 from ..checkers.errors import InternalDisagreement

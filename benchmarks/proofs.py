@@ -10,7 +10,8 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.model import Model
+from ..api.catalog.registry import from_manifest, manifests
 from ..api.running.instances import build
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.specs.symbolic.prove.engine import prove

@@ -15,7 +15,8 @@ from collections.abc import Sequence
 from statistics import median
 
 from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.registry import Model, find
+from ..api.catalog.model import Model
+from ..api.catalog.registry import find
 from ..checkers.specs.stateful import coverage
 from ..checkers.specs.stateful.search import RandomSearchLimits, search
 from ..support.errors import UsageError

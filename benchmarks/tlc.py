@@ -20,7 +20,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from ..api.catalog.registry import Model, find, manifests
+from ..api.catalog.model import Model
+from ..api.catalog.registry import find, manifests
 from ..api.catalog.settings import CheckSettings, resolve_settings
 from ..api.running.instances import build
 from ..checkers.result import Verdict

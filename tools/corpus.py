@@ -14,7 +14,8 @@ from pathlib import Path
 from ..api.catalog.built_in import CORPUS
 from ..api.catalog.expectations import unmet_expectations
 from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.model import Model
+from ..api.catalog.registry import from_manifest, manifests
 from ..api.catalog.settings import resolve_settings
 from ..api.running.check import run
 from ..api.running.engines import CheckLimits

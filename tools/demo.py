@@ -11,7 +11,8 @@ import time
 from pathlib import Path
 
 from ..api.catalog.expectations import unmet_expectations
-from ..api.catalog.registry import Model, find
+from ..api.catalog.model import Model
+from ..api.catalog.registry import find
 from ..api.catalog.settings import resolve_settings
 from ..api.running.check import run
 from ..api.running.check_verdict import check_result

@@ -15,7 +15,8 @@ from pathlib import Path
 from ..api.catalog.built_in import CORPUS
 from ..api.catalog.flaws import corpus_file, source_of, split_identifier
 from ..api.catalog.manifest import InstanceEntry, Manifest
-from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.model import Model
+from ..api.catalog.registry import from_manifest, manifests
 from ..api.running.instances import CORRECT
 from ..api.running.replay import load, run
 from ..cli.terminal.status import outcome, quit_with

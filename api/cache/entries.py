@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
 from ...support.installation import ROOT, TOOL_PACKAGES
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from .digests import identity
 

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from .manifest import InstanceEntry
-from .registry import Model, extended
+from .model import Model
+from .registry import extended
 
 _Fits = Callable[[set[str]], bool]
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from .manifest import InstanceEntry
-from .registry import Model
+from .model import Model
 
 _IDENTIFIER = re.compile(r"([A-Z]\d+|[\w/-]+#\d+): (.*)", re.DOTALL)
 """Optional prefix of a flaw's description: an identifier or a bug report."""

@@ -22,8 +22,9 @@ from ..observer import notify
 from .bounds import FlawBounds, bounds_of
 from .built_in import is_built_in, manifests_in
 from .manifest import DEADLOCK, InstanceEntry, describes_a_model, load
+from .model import Model
 from .projects import project_of
-from .registry import Model, from_manifest, manifest_of
+from .registry import from_manifest, manifest_of
 from .settings import (
     CheckSettings,
     assignments,

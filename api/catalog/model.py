@@ -146,7 +146,7 @@ class Model(abc.ABC):
         if not self.classes:
             raise UsageError(f"{purpose} needs a spec in Python, but {self.name} is a TLA+ module")
 
-    @property
+    @functools.cached_property  # A field of a subclass cannot override a plain property.
     def spec(self) -> type[Spec]:
         """The spec's class. Raises UsageError if it has none."""
         self.require_class("this command")

@@ -14,8 +14,9 @@ from pathlib import Path
 from ...support.installation import ROOT
 from ...traces.trace import TraceError
 from .loading import is_file, project_root, source_folders, split_module
+from .model import Model
 from .projects import project_of
-from .registry import Model, find, from_manifest, manifest_of, model_place
+from .registry import find, from_manifest, manifest_of, model_place
 
 
 @dataclass(frozen=True)

@@ -51,27 +51,38 @@ from .manifest import (
     describes_a_model,
     load,
 )
-from .model import AdapterNeeded, Model, Parameter, needs_adapter
+from .model import AdapterNeeded, Parameter, needs_adapter
+from .model import Model as AnyModel
 from .notebooks import require_present_classes
 from .objects import held, module_of, name_of
 from .projects import project_of
 from .properties import PropertyInfo, listed_properties, module_beside, properties_in, property_info
 
 
-@dataclass(frozen=True)
-class ClassModel(Model):
-    """A spec in Python."""
+@dataclass(frozen=True, init=False)
+class ClassModel(AnyModel):
+    """A spec in Python. `moved.txt` also gives it the name `Model` in this module."""
 
-    spec_class: type[Spec]
+    spec: type[Spec] = dataclasses.field()
 
-    def __reduce__(self) -> tuple[Callable[[str], Model], tuple[str]]:
+    def __init__(
+        self,
+        name: str,
+        spec: type[Spec],
+        manifest: Manifest | None,
+        outside: Mapping[str, Callable[..., Any]],
+    ) -> None:
+        super().__init__(name, manifest, outside)
+        object.__setattr__(self, "spec", spec)
+
+    def __reduce__(self) -> tuple[Callable[[str], AnyModel], tuple[str]]:
         """Pickle the name alone: the process that gets it loads the spec from its own files."""
         return find, (self.name,)
 
     @property
     def classes(self) -> tuple[type, ...]:
         """See `Model`."""
-        return self.spec_class.__mro__
+        return self.spec.__mro__
 
     @property
     def spec_name(self) -> str:
@@ -202,7 +213,7 @@ class ClassModel(Model):
                 return dataclasses.replace(found, instances=instances, logs=logs)
         return None
 
-    def _inherit(self, entry: InstanceEntry, base: Model) -> InstanceEntry:
+    def _inherit(self, entry: InstanceEntry, base: AnyModel) -> InstanceEntry:
         """An instance of a base, with this spec's further claims and without recorded results."""
         names = entry.properties or base.usual or ()
         kept = [
@@ -237,9 +248,9 @@ class ClassModel(Model):
         return tuple(found)
 
 
-def with_class(model: Model, spec: type[Spec]) -> Model:
+def with_class(model: AnyModel, spec: type[Spec]) -> AnyModel:
     """A model with a variant of its class."""
-    return ClassModel(model.name, model.manifest, model.outside, spec)
+    return ClassModel(model.name, spec, model.manifest, model.outside)
 
 
 def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:
@@ -277,7 +288,7 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
     return own | known, project.problems
 
 
-def find(text: str, folder: Path = Path()) -> Model:
+def find(text: str, folder: Path = Path()) -> AnyModel:
     """The model that a user means: a name of this suite or of a manifest of the project, `file.py`,
     `file.py:Class`, `package.module:Class`, `Module.tla` or `Module.tla:File.cfg`. The project is
     the one of the folder.
@@ -304,7 +315,7 @@ def find(text: str, folder: Path = Path()) -> Model:
     return _from_name(text, folder)
 
 
-def _from_name(text: str, folder: Path) -> Model:
+def _from_name(text: str, folder: Path) -> AnyModel:
     """The built-in model of that name, or else the one in the folder's project."""
     known = manifest_of(text)
     project = project_of(folder)
@@ -334,7 +345,7 @@ def _only_spec(file: str) -> str:
     return own[0]
 
 
-def from_manifest(manifest: Manifest) -> Model:
+def from_manifest(manifest: Manifest) -> AnyModel:
     """The model that a manifest describes, under the name by which `find` has it: `file.py:Class`
     for one that is not the suite's.
     """
@@ -377,7 +388,7 @@ def spec_place(manifest: Manifest) -> str:
     return f"{module_beside(manifest, place, 'models')}:{name}"
 
 
-def extended(model: Model) -> list[Manifest]:
+def extended(model: AnyModel) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
     found = []
     for base in model.classes[1:]:
@@ -388,7 +399,7 @@ def extended(model: Model) -> list[Manifest]:
     return found
 
 
-def inherited_files(model: Model) -> frozenset[str]:
+def inherited_files(model: AnyModel) -> frozenset[str]:
     """The files of base specs that have their own manifest, and of everything those extend."""
     if not model.classes:
         return frozenset()
@@ -401,7 +412,7 @@ def inherited_files(model: Model) -> frozenset[str]:
     return frozenset(file for file in found if file and file != own)
 
 
-def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
+def owners(model: AnyModel, has: Callable[[AnyModel], bool]) -> list[str]:
     """The registered models for which `has` is true, but `model`; names like its own come first.
 
     For hints: a model that cannot be loaded is passed over.
@@ -416,7 +427,7 @@ def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
     return [*alike, *(name for name in found if name not in alike)]
 
 
-def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
+def _described(name: str, spec: type[Spec], manifest: Manifest) -> AnyModel:
     """Combine a spec and its manifest, checking that every name in the manifest exists."""
     _known_flaws(manifest, spec)
     # A manifest that lists none, or only its own promises, has those of the specs that it extends.
@@ -425,7 +436,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     inherited = {} if lists else _inherited(spec)
     if manifest.extends:
         inherited = dict(from_manifest(_base_of(manifest)).outside)
-    model = ClassModel(name, manifest, inherited | listed_properties(manifest), spec)
+    model = ClassModel(name, spec, manifest, inherited | listed_properties(manifest))
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
             if named not in model.properties:
@@ -439,24 +450,24 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     return model
 
 
-def _from_code(text: str) -> Model:
+def _from_code(text: str) -> AnyModel:
     place, name = loading.split(text)
     module = loading.load_module(place)
     return _of_module(text, _spec_class(module, name), module)
 
 
-def from_class(spec: type[Spec]) -> Model:
+def from_class(spec: type[Spec]) -> AnyModel:
     """The model of a spec class that is there already, with the manifest beside its file."""
     return _of_module(name_of(spec), spec, module_of(spec))
 
 
-def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
+def _of_module(text: str, spec: type[Spec], module: ModuleType) -> AnyModel:
     require_present_classes(spec)
     manifest = _manifest_of(spec, module)
     if manifest is not None:
         return _described(text, spec, manifest)
     # Without a manifest, the property functions that the spec's module defines or imports.
-    return ClassModel(text, None, {**_inherited(spec), **properties_in(module, spec)}, spec)
+    return ClassModel(text, spec, None, {**_inherited(spec), **properties_in(module, spec)})
 
 
 def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
@@ -541,7 +552,6 @@ __all__ = [
     "MANIFEST",
     "AdapterNeeded",
     "needs_adapter",
-    "Model",
     "Parameter",
     "PropertyInfo",
     "find",

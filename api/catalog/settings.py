@@ -16,7 +16,8 @@ from ...traces.trace import Setting, setting_text
 from ...traces.trace import stored as stored  # has always been found here, too
 from .bounds import FlawBounds, bounds_of
 from .manifest import DEADLOCK, InstanceEntry
-from .registry import Model, Parameter, owners
+from .model import Model
+from .registry import Parameter, owners
 
 MOST = 15
 """The upper limit assumed for a parameter that declares none."""

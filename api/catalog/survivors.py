@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from .manifest import SurvivorEntry
-from .registry import Model
+from .model import Model
 
 if TYPE_CHECKING:
     from ...checkers.specs.mutation.judging import MutantVerdict

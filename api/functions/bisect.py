@@ -20,8 +20,9 @@ from .. import arguments
 from ..arguments import PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
+from ..catalog.model import Model
 from ..catalog.objects import IN_MEMORY
-from ..catalog.registry import AdapterNeeded, Model
+from ..catalog.registry import AdapterNeeded
 from ..catalog.releases.packages import versions
 from ..judging.bisection import BisectStepResult, BisectVerdict, VersionBisection
 from ..observer import progress_meter

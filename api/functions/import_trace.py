@@ -24,7 +24,7 @@ from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, instance_options, stored
 from ..folders import DEFAULT_TRACE_DIR, require_writable
 from ..observer import doing

@@ -18,7 +18,7 @@ from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, instance_options
 from ..folders import as_warnings, require_trace_dir, require_writable, write_or_note
 from ..observer import progress_meter

@@ -19,7 +19,7 @@ from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
 from ..catalog.manifest import MeasureEntry
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import assignments, resolve_settings
 from ..folders import require_file, write_or_note
 from ..observer import notify

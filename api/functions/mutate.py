@@ -21,7 +21,8 @@ from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model, inherited_files, needs_adapter
+from ..catalog.model import Model
+from ..catalog.registry import inherited_files, needs_adapter
 from ..catalog.settings import resolve_settings
 from ..catalog.survivors import MutationScore, score, survivor_reasons
 from ..judging.implied import implied_manifest

@@ -19,7 +19,8 @@ from ...traces.trace import Trace, TraceError
 from .. import arguments
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
-from ..catalog.registry import Model, find
+from ..catalog.model import Model
+from ..catalog.registry import find
 from ..figures import Figure, node_figures, trace_figure
 from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
 from ..observer import doing, notify

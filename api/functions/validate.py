@@ -27,8 +27,9 @@ from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
 from ..catalog.locations import located
+from ..catalog.model import Model
 from ..catalog.objects import IN_MEMORY
-from ..catalog.registry import Model, find
+from ..catalog.registry import find
 from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
 from ..judging.log_parameters import ParameterAdvice, ParameterTrials
 from ..observer import doing, notify, running_user_code

@@ -23,7 +23,7 @@ from ...support.files import write_whole
 from ...support.omissions import OmissionKind
 from ..cache.entries import entry_key, read_entry, source_digest, write_entry
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, with_defaults
 from ..running.engines import CheckLimits
 from ..running.results import CheckReport, command_line, inputs_of, omissions_of

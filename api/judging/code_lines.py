@@ -12,7 +12,7 @@ from ...support.omissions import SourceLine
 from ...traces.display.events import infer_event
 from ...traces.trace import Trace
 from ..catalog.locations import relative
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..observer import running_user_code
 from ..running.causes import DivergenceCause, locator_of
 

@@ -19,8 +19,9 @@ from ..catalog.built_in import CODE_PACKAGES, CORPUS
 from ..catalog.flaws import corpus_file
 from ..catalog.loading import split
 from ..catalog.manifest import InstanceEntry
+from ..catalog.model import Model
 from ..catalog.objects import IN_MEMORY, module_of, name_of
-from ..catalog.registry import Model, from_manifest, manifests
+from ..catalog.registry import from_manifest, manifests
 from ..catalog.settings import resolve_settings
 from ..observer import notify
 from ..running.instances import build

@@ -35,8 +35,9 @@ from ...traces.trace import Outcome, Trace
 from ..cache.entries import code_key, read_entry, source_digest, write_entry
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
+from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.registry import Model, from_manifest
+from ..catalog.registry import from_manifest
 from ..catalog.settings import resolve_settings
 from ..observer import running_user_code
 from ..running import conform, replay

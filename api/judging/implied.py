@@ -9,8 +9,8 @@ from pathlib import Path
 
 from ..catalog.loading import split_module
 from ..catalog.manifest import Manifest, PropertyEntry
+from ..catalog.model import Model
 from ..catalog.objects import IN_MEMORY, module_of
-from ..catalog.registry import Model
 from ..catalog.settings import InstanceWithoutManifest, assignments, resolve_settings
 from ..running.instances import runnable
 

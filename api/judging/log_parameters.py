@@ -16,7 +16,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
 from ...traces.claims.disabled import FalseGuard, guards_of
 from ...traces.trace import Setting, stored
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import assignments
 from ..running.instances import for_log
 

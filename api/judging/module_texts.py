@@ -12,7 +12,7 @@ from ...language.tlaplus.instance import ModuleInstance
 from ...reports.contents import ModelAssumption, ProtocolReport, SpecGlossary
 from ...support.errors import UsageError
 from ..catalog.locations import relative
-from ..catalog.registry import Model
+from ..catalog.model import Model
 
 
 def module_glossary(instance: Instance) -> SpecGlossary:

@@ -10,8 +10,8 @@ from ...reports.judged import JobResult
 from ...reports.summaries import NodeSummary, NodeVerdict
 from ...traces.itf.document import ItfDocument, read_document
 from ..catalog.manifest import ImplementationEntry
+from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.registry import Model
 from ..running.conform import ConformRequest
 from ..running.nodes import campaign
 from ..running.nodes.clusters import planned

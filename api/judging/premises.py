@@ -27,7 +27,8 @@ from ...reports.counterexample import counterexample
 from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
-from ..catalog.registry import Model, with_class
+from ..catalog.model import Model
+from ..catalog.registry import with_class
 from ..catalog.settings import assignments, resolve_settings
 from ..running.check import run
 from ..running.engines import CheckLimits

@@ -53,7 +53,8 @@ from ..catalog.flaws import source_of, split_identifier
 from ..catalog.loading import split
 from ..catalog.locations import relative
 from ..catalog.manifest import Manifest
-from ..catalog.registry import Model, from_manifest, manifests
+from ..catalog.model import Model
+from ..catalog.registry import from_manifest, manifests
 from ..catalog.settings import resolve_settings
 from ..running import replay
 from ..running.conform import ENGINE

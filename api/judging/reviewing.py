@@ -37,7 +37,8 @@ from ...support.suggestions import unknown
 from ...traces.display.glossary import step_kinds
 from ...traces.trace import Setting, setting_text
 from ..catalog.manifest import DEADLOCK, InstanceEntry
-from ..catalog.registry import Model, extended, inherited_files
+from ..catalog.model import Model
+from ..catalog.registry import extended, inherited_files
 from ..catalog.settings import (
     CheckSettings,
     instance_options,

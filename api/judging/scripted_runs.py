@@ -20,7 +20,8 @@ from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Trace, TraceError
 from ..catalog.manifest import Manifest, RunEntry
-from ..catalog.registry import Model, from_manifest
+from ..catalog.model import Model
+from ..catalog.registry import from_manifest
 from ..running.instances import build
 
 

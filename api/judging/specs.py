@@ -23,7 +23,8 @@ from ..cache.entries import source_digest
 from ..catalog.expectations import unmet_expectations
 from ..catalog.locations import actions, entry_in, relative
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
-from ..catalog.registry import Model, from_manifest
+from ..catalog.model import Model
+from ..catalog.registry import from_manifest
 from ..catalog.settings import CheckSettings, resolve_settings
 from ..running.check import run
 from ..running.engines import EXPLORE, CheckLimits

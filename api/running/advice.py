@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING
 from ...language.instance import Instance
 from ...support.memory import free_memory
 from ...traces.trace import stored
-from ..catalog.registry import Model, find
+from ..catalog.model import Model
+from ..catalog.registry import find
 from ..catalog.settings import CheckSettings
 from .instances import build
 

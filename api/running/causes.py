@@ -20,7 +20,7 @@ from ...support.errors import UsageError
 from ...support.omissions import CodeLine as CodeLine
 from ...traces.statements import StatementRow
 from ...traces.trace import Trace, stored
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..observer import running_user_code
 from .code_claims import ClaimBrokenByCode as ClaimBrokenByCode
 from .code_claims import ClaimsInCode, claims_after, claims_at

@@ -12,7 +12,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ..catalog.expectations import unmet_counts
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, stored
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import notify

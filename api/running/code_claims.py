@@ -24,7 +24,7 @@ from ...traces.differences import filled, hides_anything, state_differences
 from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Outcome, Trace
-from ..catalog.registry import Model
+from ..catalog.model import Model
 
 _WAY_ON = (
     "if the difference is by design, attach the code as free nodes, which need only keep the "

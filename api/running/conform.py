@@ -30,8 +30,8 @@ from ...traces.statements import StatementRow
 from ...traces.trace import Outcome, Setting
 from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
+from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.registry import Model
 from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR

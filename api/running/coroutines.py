@@ -18,7 +18,8 @@ from ...checkers.specs.second_opinion.processes import BackgroundCoroutineCheck,
 from ...language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...traces.trace import TraceMeta
-from ..catalog.registry import Model, with_class
+from ..catalog.model import Model
+from ..catalog.registry import with_class
 from ..catalog.settings import CheckSettings
 from .engines import EXPLORE, PROVE, CheckLimits, in_place_of
 from .instances import runnable

@@ -23,7 +23,7 @@ from ...support.limits import Deadline
 from ...support.omissions import OmissionKind
 from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from ..observer import ProgressMeter, doing, notify, progress_meter, running_user_code
 from .advice import SpeedupAdvisor

@@ -12,7 +12,7 @@ from ...language.cpython_fallback import NotCompiled
 from ...language.instance import Instance, instantiate
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import typed_parameters
 from ..observer import doing, running_user_code
 

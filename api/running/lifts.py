@@ -17,7 +17,8 @@ from ...traces.claims.lifted import LiftedTrace
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
 from ..catalog.manifest import ManifestError, RefiningCodeEntry
-from ..catalog.registry import Model, find
+from ..catalog.model import Model
+from ..catalog.registry import find
 from ..catalog.settings import typed_parameters
 from ..observer import doing
 from .instances import CORRECT, build, without_flaws

@@ -39,7 +39,8 @@ from ...support.suggestions import brief, unknown
 from ...support.toml import TomlEntry, parse, text_of
 from ..catalog.locations import located
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
-from ..catalog.registry import Model, manifests
+from ..catalog.model import Model
+from ..catalog.registry import manifests
 from ..catalog.settings import CheckSettings, assignments, resolve_settings
 from ..observer import (
     doing,

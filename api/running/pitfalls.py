@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from ...checkers.result import CheckResult, Verdict
 from ...language.declare.members import node_class_of
 from ...support.omissions import Omission, OmissionKind
-from ..catalog.registry import Model
+from ..catalog.model import Model
 
 PITFALLS = OmissionKind.HARMLESS_FLAW, OmissionKind.SHARED_NODE_CLASS, OmissionKind.OTHER_COUNTS
 """The kinds of limit that are shown in full, as warnings."""

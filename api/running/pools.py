@@ -14,7 +14,7 @@ from ...support.ray.file_transfer import is_quorate_file
 from ...support.ray.pool import pool_on
 from ..catalog.loading import project_root
 from ..catalog.manifest import Manifest
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..observer import doing
 from .instances import CORRECT
 

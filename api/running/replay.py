@@ -27,8 +27,9 @@ from ...traces.itf.retaking import needs_retaking, retaken
 from ...traces.trace import Outcome, Trace, TraceError, stored
 from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
+from ..catalog.model import Model
 from ..catalog.named_code import model_reference
-from ..catalog.registry import Model, find
+from ..catalog.registry import find
 from ..observer import (
     running_user_code,
 )

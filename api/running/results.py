@@ -32,7 +32,7 @@ from ...traces.claims.explanation import explain_violation
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
 from ..catalog.manifest import DEADLOCK
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..folders import DEFAULT_TRACE_DIR
 from .engines import EXPLORE, INFER, OF_SEARCH, CheckLimits

@@ -14,7 +14,7 @@ from ...traces.itf.document import ItfDocument, document_of
 from ...traces.trace import Setting, Trace, setting_text
 from ..catalog.loading import split_module
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, with_defaults
 from ..folders import require_writable
 from ..observer import notify

@@ -33,7 +33,7 @@ from ...support.errors import UsageError
 from ...support.omissions import Omission, OmissionKind
 from ...traces.trace import Trace, stored
 from ..catalog.locations import located
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from ..observer import (
     current_observer,

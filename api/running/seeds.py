@@ -16,7 +16,7 @@ from ...harness.simulation import LINEARIZABLE, SimulationResult, simulate
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.processes import ProcessDied, ProcessPool
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from .instances import build
 

@@ -40,7 +40,7 @@ from ...support.plurals import counted
 from ...support.processes import ProcessPool
 from ...support.system import peak_memory
 from ...traces.trace import Trace, stored
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build
 from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel

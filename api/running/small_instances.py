@@ -18,7 +18,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.omissions import Omission, OmissionKind
 from ..catalog.manifest import ImplementationEntry
-from ..catalog.registry import Model
+from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, assignments, resolve_settings, with_defaults
 from .instances import CORRECT, runnable
 from .second_opinion import confirmed, confirmed_instance

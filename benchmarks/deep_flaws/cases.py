@@ -8,7 +8,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ...api.catalog.manifest import InstanceEntry
-from ...api.catalog.registry import Model, find, manifests
+from ...api.catalog.model import Model
+from ...api.catalog.registry import find, manifests
 from ...api.catalog.settings import CheckSettings, resolve_settings, with_defaults
 from ...api.judging.reviewing import accepts
 from ...language.bound_parameters import size_attributes

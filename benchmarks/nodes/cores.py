@@ -18,7 +18,8 @@ from fnmatch import fnmatch
 from functools import cache
 
 from ...api.catalog.manifest import InstanceEntry
-from ...api.catalog.registry import Model, find, manifests
+from ...api.catalog.model import Model
+from ...api.catalog.registry import find, manifests
 from ...api.running.nodes import guides_of, tester_of
 from ...checkers.code.nodes.campaign import run_campaign
 from ...checkers.code.nodes.results import NodeResult

@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from ...api.catalog.registry import Model, find
+from ...api.catalog.model import Model
+from ...api.catalog.registry import find
 from ...api.running.instances import build
 from ...checkers.code.conformance import CoverageGoal
 from ...checkers.code.conformance.engine import ConformanceOptions, TransitionTester, explore

@@ -113,10 +113,6 @@ def command(
             help="Skip steps that no shortest counterexample needs.",
         ),
     ] = None,
-    view: Annotated[
-        bool,
-        typer.Option("--view/--no-view", help="Use the VIEW of a TLA+ module."),
-    ] = True,
     max_states: MaxStatesOption = None,
     max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
     time_limit: TimeLimitOption = None,
@@ -133,6 +129,10 @@ def command(
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
     cfg: CfgOption = None,
+    view: Annotated[
+        bool,
+        typer.Option("--view/--no-view", help="Use the VIEW of a TLA+ module."),
+    ] = True,
 ) -> Result[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     output = JsonOutput(json)

@@ -14,7 +14,8 @@ import typer
 from ...api.arguments import class_model_of
 from ...api.catalog.bounds import bounds_of
 from ...api.catalog.layers import select_layer
-from ...api.catalog.registry import Model, manifest_of
+from ...api.catalog.model import Model
+from ...api.catalog.registry import manifest_of
 from ...api.catalog.settings import CheckSettings, instance_options, stored
 from ...api.folders import require_writable
 from ...api.running.instances import build

@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Annotated
 
 from ... import api
+from ...api.catalog.model import Model
 from ...api.catalog.named_code import replay_command
-from ...api.catalog.registry import Model
 from ...api.catalog.settings import CheckSettings
 from ...api.functions.import_trace import ImportReport, convert
 from ...support.results import CommandResult

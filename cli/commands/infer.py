@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ... import api
-from ...api.catalog.registry import Model
+from ...api.catalog.model import Model
 from ...api.catalog.settings import CheckSettings
 from ...api.functions.infer import LARGEST_CLAUSE, InferenceReport, infer_in
 from ...api.results import Result

@@ -13,7 +13,8 @@ from rich.text import Text
 from ...api.arguments import optional_model_name
 from ...api.catalog.built_in import is_built_in
 from ...api.catalog.manifest import InstanceEntry, Manifest
-from ...api.catalog.registry import Model, Parameter, PropertyInfo, find, registered
+from ...api.catalog.model import Model
+from ...api.catalog.registry import Parameter, PropertyInfo, find, registered
 from ...api.catalog.settings import assignments, stored
 from ...api.spec_errors import entries_of
 from ...language.base.diagnostics import SpecErrors

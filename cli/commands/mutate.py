@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ... import api
-from ...api.catalog.registry import Model
+from ...api.catalog.model import Model
 from ...api.catalog.survivors import MutationScore
 from ...api.functions.mutate import CodeMutationOptions, MutationReport, mutate_model
 from ...api.results import Result

@@ -7,7 +7,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.catalog.registry import Model
+from ...api.catalog.model import Model
 from ...api.catalog.settings import CheckSettings
 from ...api.functions.validate import (
     LogCheckOptions,

@@ -12,7 +12,8 @@ from typing import Any
 
 from ...api.catalog.layers import select_layer
 from ...api.catalog.locations import located
-from ...api.catalog.registry import Model, find
+from ...api.catalog.model import Model
+from ...api.catalog.registry import find
 from ...api.catalog.settings import assignments
 from ...api.judging.report_data import glossary_of
 from ...api.running import replay

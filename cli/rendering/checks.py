@@ -8,8 +8,8 @@ from functools import partial
 
 from rich.text import Text
 
+from ...api.catalog.model import Model
 from ...api.catalog.named_code import replay_command
-from ...api.catalog.registry import Model
 from ...api.catalog.settings import CheckSettings, assignments, non_defaults
 from ...api.running.check_verdict import after_steps, when
 from ...api.running.pitfalls import PITFALLS

@@ -16,7 +16,8 @@ import pytest
 
 from quorate.api.catalog.flaws import corpus_file, source_of
 from quorate.api.catalog.manifest import InstanceEntry, Manifest, load
-from quorate.api.catalog.registry import Model, from_manifest, manifests
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
 from quorate.api.catalog.settings import resolve_settings
 from quorate.api.running.check import run
 from quorate.api.running.engines import CheckLimits

@@ -10,6 +10,7 @@ import pytest
 
 from quorate.api.catalog import registry
 from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.model import Model
 from quorate.api.running.engines import ENGINES
 from quorate.api.running.instances import build
 from quorate.api.running.lifts import lift_of
@@ -68,7 +69,7 @@ def test_a_command_names_what_is_there(command: str) -> None:
             assert lift_of(model, implementation) or model.adapter(implementation)
 
 
-def _of_traces(named: Path) -> registry.Model:
+def _of_traces(named: Path) -> Model:
     """The model of a trace, or of a folder of them."""
     place = ROOT / named
     assert place.exists() or named.parts[0] == "quorate-traces"

@@ -1,8 +1,10 @@
 """Mistakes that only some options and bounds show, each with the instance that is there for it."""
 
+from dataclasses import replace
+
 import pytest
 
-from quorate.api.catalog.registry import find, with_class
+from quorate.api.catalog.registry import find
 from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Node, deliver, restart
@@ -74,7 +76,7 @@ def test_the_instance_finds_the_mistake(name, instance, mistake, claim):
     if isinstance(mistake, str):
         wrong = build(model, entry.parameters, (mistake,))
     else:
-        wrong = build(with_class(model, mistake), entry.parameters, ())
+        wrong = build(replace(model, spec=mistake), entry.parameters, ())
     result = explore(wrong, properties=[claim], symmetry=entry.symmetry, workers=1)
     assert [one.property for one in result.violations] == [claim]
 

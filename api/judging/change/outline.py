@@ -16,7 +16,7 @@ from ....language.inference.variables import written_attributes
 from ....language.process.declaration import ProcessMethod
 from ....traces.trace import Setting
 from ...catalog.manifest import DEADLOCK, InstanceEntry, Manifest
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...catalog.settings import resolve_settings, with_defaults
 from .definitions import Definitions
 from .reading import DefinitionReader, is_never_changed

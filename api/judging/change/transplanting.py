@@ -21,7 +21,8 @@ from ....language.declare.declarations import MethodRole, constraint, mark_of, m
 from ....language.declare.flaws import GENERATED
 from ....language.process.declaration import ProcessMethod
 from ....support.errors import UsageError
-from ...catalog.registry import Model, with_class
+from ...catalog.model import Model
+from ...catalog.registry import with_class
 from .definitions import SYMBOL, DefinitionKind, symbols_in
 from .outline import DesignOutline
 from .reading import DefinitionReader

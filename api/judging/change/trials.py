@@ -21,7 +21,7 @@ from ....support.results import Status
 from ....traces.trace import Setting
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import DEADLOCK
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...catalog.settings import CheckSettings, CliOverrides
 from ...running.check import run
 from ...running.engines import CheckLimits

@@ -12,7 +12,7 @@ from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ..saving import saved_of
 
 _SECONDS = 3.0

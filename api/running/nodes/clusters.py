@@ -18,7 +18,8 @@ from ....traces.trace import Setting, Trace
 from ...catalog.built_in import is_built_in
 from ...catalog.layers import select_layer
 from ...catalog.manifest import Manifest
-from ...catalog.registry import Model, find, from_manifest
+from ...catalog.model import Model
+from ...catalog.registry import find, from_manifest
 from ...catalog.settings import assignments, with_defaults
 from ...observer import notify
 from ..instances import CORRECT, under_python

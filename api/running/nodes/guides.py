@@ -17,7 +17,8 @@ from ...cache.entries import guides_key, read_entry, write_entry
 from ...catalog.built_in import CORPUS, is_built_in, manifests_in
 from ...catalog.manifest import Manifest
 from ...catalog.manifest import load as load_manifest
-from ...catalog.registry import Model, find, from_manifest
+from ...catalog.model import Model
+from ...catalog.registry import find, from_manifest
 from ...catalog.settings import CheckSettings, assignments, resolve_settings, stored
 from ..engines import CheckLimits, answer
 from ..instances import runnable

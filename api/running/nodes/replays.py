@@ -21,7 +21,7 @@ from ....support.plurals import counted
 from ....support.results import Status
 from ....traces.itf.document import ItfDocument
 from ....traces.trace import Outcome, Trace, TraceError
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...catalog.settings import assignments
 from ...observer import running_user_code
 from ..conform import SECONDS

@@ -11,7 +11,8 @@ from ....checkers.code.stress.target import StressTarget
 from ....language.observable import observable
 from ....support.errors import UsageError
 from ....support.limits import NO_DEADLINE, Deadline
-from ...catalog.registry import Model, find
+from ...catalog.model import Model
+from ...catalog.registry import find
 from ...catalog.settings import assignments, resolve_settings
 from ..instances import under_python
 from .clusters import judging_model, own_manifests

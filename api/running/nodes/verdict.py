@@ -15,7 +15,7 @@ from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limit
 from ....support.plurals import counted
 from ....support.results import CommandResult
 from ....traces.trace import stored
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...observer import current_observer
 from ..instances import under_python
 from .clusters import ClusterPlan

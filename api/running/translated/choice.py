@@ -18,7 +18,7 @@ from ....language.translated import TranslatableInstance, TranslatedInstance
 from ....support.errors import UsageError
 from ....support.escaping import plain
 from ....support.files import from_here
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import doing, progress_meter
 from ..engines import EXPLORE, OF_STORES, CheckLimits, answer, in_place_of

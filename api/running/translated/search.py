@@ -18,7 +18,7 @@ from ....language.instance import Instance
 from ....language.translated import TranslatedInstance
 from ....support.limits import Deadline
 from ....support.omissions import OmissionKind
-from ...catalog.registry import Model
+from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import current_observer, doing
 from ..engines import EXPLORE, CheckLimits, answer

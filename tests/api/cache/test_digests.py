@@ -9,7 +9,7 @@ import pytest
 
 from quorate.api.cache.digests import identity
 from quorate.api.catalog import registry
-from quorate.api.catalog.registry import Model
+from quorate.api.catalog.model import Model
 from quorate.support import lifeline
 from quorate.tests.cli.specs import LOCK, write
 

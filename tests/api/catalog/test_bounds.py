@@ -8,6 +8,7 @@ import pytest
 
 from quorate.api.catalog import registry
 from quorate.api.catalog.bounds import FlawBounds
+from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import CheckSettings, resolve_settings, with_defaults
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
@@ -24,7 +25,7 @@ TOGETHER = {"pysyncobj"}
 """The flaws of a library, which has all of them."""
 
 
-def settled(model: registry.Model, *flaws: str, **options: object) -> CheckSettings:
+def settled(model: Model, *flaws: str, **options: object) -> CheckSettings:
     return resolve_settings(model, flaws=flaws, shown=True, **options)  # type: ignore[arg-type]
 
 

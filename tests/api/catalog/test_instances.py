@@ -10,7 +10,7 @@ import pytest
 from quorate.api.catalog import registry
 from quorate.api.catalog.expectations import unmet_expectations
 from quorate.api.catalog.manifest import InstanceEntry, Manifest
-from quorate.api.catalog.registry import Model
+from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import resolve_settings, typed_parameters
 from quorate.api.running.engines import CheckLimits
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict, Violation

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from quorate.api.catalog import registry
+from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import resolve_settings, with_defaults
 from quorate.api.running.saving import MOST_BYTES, file_name
 from quorate.tests.cli.conftest import Quorate
@@ -20,7 +21,7 @@ from quorate.traces import TraceError, itf
 FULL = pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
 
 
-def named(model: registry.Model, property_name: str = "exclusive", **options: Any) -> str:
+def named(model: Model, property_name: str = "exclusive", **options: Any) -> str:
     """The name of the file of a check."""
     settings = resolve_settings(model, **options)
     return file_name(model, settings, with_defaults(model, settings.parameters), property_name)

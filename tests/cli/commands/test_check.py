@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.catalog import registry
-from quorate.api.catalog.registry import Model
+from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import CheckSettings, resolve_settings, stored
 from quorate.api.running.engines import CheckLimits
 from quorate.api.running.instances import build

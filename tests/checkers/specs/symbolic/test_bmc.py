@@ -12,7 +12,8 @@ import pytest
 import z3
 
 from quorate.api.catalog.manifest import InstanceEntry
-from quorate.api.catalog.registry import Model, find
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find
 from quorate.api.running.instances import build
 from quorate.benchmarks.agreement import EnginesAgreedVerdict, compare, instance_of, lengths, main
 from quorate.checkers.errors import InternalDisagreement

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from quorate.api.catalog.registry import Model, from_manifest, manifests
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
 from quorate.api.running.instances import build
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import explore
