@@ -85,6 +85,8 @@ def is_space(term: Term) -> bool:
             return is_space(definition.body)
         case terms.Let() | terms.Binding(terms.Binder.IMAGE):
             return is_space(term.body)
+        case terms.Case():
+            return any(map(is_space, terms.subterms(term)))
         case terms.Record():
             return term.is_set
         case terms.Builtin(r"\cup" | "\\" | "UNION" | "set", arguments):

@@ -40,6 +40,7 @@ class ExpressionTranslator(ABC):
     def __init__(self, code: Context, constants: Constants, deepest_guess: int) -> None:
         """A recursion is unfolded at most `deepest_guess` levels, and those of the hints."""
         self.deepest_guess = deepest_guess
+        self.has_guessed = False
         self.code = code
         self.constants = constants
         self.is_primed = False
@@ -166,6 +167,7 @@ class ExpressionTranslator(ABC):
         # Constant arguments end the recursion while it is translated, or else it is too large.
         are_constant = all(isinstance(value, Known) for value in arguments)
         if left <= (-_CONSTANT_LEVELS if are_constant else 0):
+            self.has_guessed = True
             raise Undefined
         self._levels_left = before | {key: left - 1}
         try:
@@ -255,6 +257,8 @@ class ExpressionTranslator(ABC):
                 return code.boolean(self.truth(term, environment))
             case "'", (inner,):
                 return self.primed(inner, environment)
+            case r"\cdot", _:
+                raise NotTranslatable("the composition of actions is not compiled")
             case "Print", (_, result):
                 return value(result)
             case "apply", (function, argument) if rule := self._rule(function, environment):

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, partial
+from itertools import islice
 from pathlib import Path
 from typing import TypeVar
 
@@ -14,6 +15,7 @@ from ...base.kinds import Kind, SourceSpan
 from ...base.stack import on_large_stack
 from ...ir import nodes
 from ...ir.nodes import Expr, SpecIR, Stmt
+from ...ir.walk import parts_of
 from ...values.universe import Universe
 from ..core import terms
 from ..core.specification import Cases, Claim, Fairness, Specification
@@ -42,6 +44,8 @@ from .steps import Frame, StepTranslator, components
 T = TypeVar("T")
 
 _DEEPEST_GUESSES = 10, 4, 2  # levels of recursion, in successive attempts
+_USUAL_NODES = 15_000  # of the IR of an action or claim, beyond which less recursion is tried
+_MOST_NODES = 150_000
 _MOST_ROUNDS = 10  # Shapes that still grow then, as those of trees do, are left to traps.
 
 
@@ -183,10 +187,15 @@ class _Translator:
         body = _Body()
         read = partial(self._read, code, body)
         guesses = self._guesses.get(term, _DEEPEST_GUESSES)
+        translator = StepTranslator(code, self._constants, read, frame, guesses[0])
         try:
-            return write(StepTranslator(code, self._constants, read, frame, guesses[0]), body)
+            result = write(translator, body)
+            most = _USUAL_NODES if translator.has_guessed and guesses[1:] else _MOST_NODES
+            if next(islice(parts_of(body.statements or result), most, None), None):
+                raise TooLarge
+            return result
         except NotTranslatable as refusal:
-            if isinstance(refusal, TooLarge) and guesses[1:]:
+            if isinstance(refusal, TooLarge) and translator.has_guessed and guesses[1:]:
                 self._guesses[term] = guesses[1:]
                 return self._unit(term, frame, write)
             spans = (span for span in refusal.spans if Path(span.file) in self._module.files)

@@ -40,6 +40,7 @@ from .....language.ir.types import (
 )
 from .....language.ir.walk import locals_bound, locals_read, state_read, state_written
 from ..states.layout import (
+    DENSE_LIMIT,
     ArrayLayout,
     BitLayout,
     LayoutError,
@@ -373,8 +374,13 @@ def _narrow(cx: LoweringContext, expr: Apply) -> LlvmValue:
 
 
 def _coerce(cx: LoweringContext, expr: Apply) -> LlvmValue:
-    value = lower(cx, expr.args[0])
-    return coerce(cx.fn, value, result_layout(expr), cx.refuse(TrapKind.BOUND, expr))
+    bound = cx.refuse(TrapKind.BOUND, expr)
+    match expr.type, expr.args[0]:
+        case SetType(element, int()), Comprehension(SetType(same, None)) as source if (
+            element == same and most_elements(source) > DENSE_LIMIT
+        ):  # It has no layout of its own.
+            return _set_of(cx, source, result_layout(expr), bound)
+    return coerce(cx.fn, lower(cx, expr.args[0]), result_layout(expr), bound)
 
 
 def _record(cx: LoweringContext, expr: Apply) -> LlvmValue:
@@ -587,7 +593,7 @@ def _comprehension(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
         case Fold.MIN | Fold.MAX:
             return _extremum(cx, expr)
         case Fold.SET:
-            return _set_of(cx, expr)
+            return _set_of(cx, expr, result_layout(expr), cx.overflow("set"))
         case Fold.MAP:
             return _map_of(cx, expr)
     assert_never(expr.fold)
@@ -669,8 +675,9 @@ def _selected(cx: LoweringContext, expr: Comprehension, layout: ValueLayout) -> 
     return None if elements is None else variants(cx.fn, elements, variant, layout)
 
 
-def _set_of(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
-    layout = result_layout(expr)
+def _set_of(
+    cx: LoweringContext, expr: Comprehension, layout: ValueLayout, full: collections.Refuse
+) -> LlvmValue:
     selected = _selected(cx, expr, layout)
     if selected is not None:
         return selected
@@ -679,7 +686,7 @@ def _set_of(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
 
     def put() -> None:
         value = lower_as(cx, expr.body, element)
-        collections.insert(cx.fn, result, value, cx.overflow("set"))
+        collections.insert(cx.fn, result, value, full)
 
     over(cx, expr.binders, put)
     return read(cx.fn, result)

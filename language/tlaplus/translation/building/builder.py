@@ -19,8 +19,7 @@ T = TypeVar("T")
 YES = Const(BOOL, True)
 NO = Const(BOOL, False)
 
-MOST_NODES = 40_000
-"""The size of one action or claim, at most."""
+_MOST_NODES = 60_000  # that are visited or written for one action or claim
 _CHEAP = 12  # operations that are repeated rather than kept in a local
 _PATHS = {Op.FIELD, Op.NARROW, Op.GET, Op.AT}
 _COSTLY = {Op.CHECK, Op.CONTAINS, Op.SUBSET}
@@ -45,7 +44,10 @@ class NotTranslatable(Exception):
 
 
 class TooLarge(NotTranslatable):
-    """The code of one action or claim has more than `MOST_NODES` nodes."""
+    """The code of one action or claim would take too long to write or to compile."""
+
+    def __init__(self) -> None:
+        super().__init__("this is too large once all its definitions are written out")
 
 
 @dataclass(eq=False)
@@ -118,8 +120,8 @@ class Builder:
     def count_node(self) -> None:
         """Raise TooLarge once the code is too large."""
         self._size += 1
-        if self._size > MOST_NODES:
-            raise TooLarge("this is too large once all its definitions are written out")
+        if self._size > _MOST_NODES:
+            raise TooLarge
 
     def _cost(self, expr: Expr) -> int:
         if isinstance(expr, Const | Local | nodes.Var):

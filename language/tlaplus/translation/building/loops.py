@@ -8,12 +8,14 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
+from itertools import takewhile
 
 from ....ir import nodes, types
 from ....ir.nodes import Binder, Choose, Comprehension, Expr, Fold, Op, Require, Stmt
 from ....ir.signatures import max_size
 from ....ir.types import BOOL, Type
-from ....ir.walk import locals_bound, locals_read, statements_of
+from ....ir.walk import locals_bound, locals_read, mapped, statements_of
 from ..inference.encoding import shared
 from .builder import NO, YES, Builder, after
 
@@ -110,13 +112,22 @@ def _folded(code: Builder, kind: Type, fold: Fold, statements: Sequence[Stmt], b
     binders: list[Binder] = []
     earlier: list[Stmt] = []
     pending: list[Stmt] = []
-    for statement in statements:
+    prelude = list(takewhile(lambda part: not isinstance(part, Choose | Require), statements))
+    for statement in statements[len(prelude) :]:
         if not isinstance(statement, Choose | Require):
             pending.append(statement)
             continue
         if isinstance(statement, Choose):
-            source = _with_needs(earlier, pending, statement.binder.source)
-            binders.append(replace(statement.binder, source=source))
+            source = statement.binder.source
+            # The explorer runs through a bare range or domain without building it.
+            if isinstance(source, nodes.Apply) and source.op in (Op.RANGE, Op.DOMAIN):
+                source = mapped(source, partial(_with_needs, earlier, pending))
+                binders.append(replace(statement.binder, source=source))
+                if not source.args:
+                    continue
+            else:
+                source = _with_needs(earlier, pending, source)
+                binders.append(replace(statement.binder, source=source))
         else:
             last = binders.pop() if binders else _single_round(code)
             tests = last.condition or YES, _with_needs(earlier, pending, statement.condition)
@@ -124,7 +135,7 @@ def _folded(code: Builder, kind: Type, fold: Fold, statements: Sequence[Stmt], b
         earlier += pending
         pending = []
     body = _with_needs(earlier, pending, body)
-    return Comprehension(kind, fold, tuple(binders) or (_single_round(code),), body)
+    return after(prelude, Comprehension(kind, fold, tuple(binders) or (_single_round(code),), body))
 
 
 def _single_round(code: Builder) -> Binder:

@@ -28,7 +28,7 @@ from ..inference.shapes import (
     values_in,
 )
 from . import sets
-from .arithmetic import at_most, calculated, plus
+from .arithmetic import at_most, calculated, number, plus
 from .equality import equal, is_comparable_as
 from .functions import applied, domain_of, extended, has_key, interval, length
 from .sequences import has_indices, in_any_order
@@ -191,7 +191,8 @@ def _by_digits(
 ) -> Symbolic:
     """Choose a number with a digit for each element of a set, and `add` each with its digit."""
     members = code.built(members)
-    numbers = Integers(Extent(0, 1 << _MOST_BITS))
+    most = max(1, number(code, base)[1].high) ** sets.shape_of(members).size.high
+    numbers = Integers(Extent(0, min(most, 1 << _MOST_BITS)))
     total = Accumulator(code, code.known(1), numbers)
 
     def multiply() -> None:
