@@ -194,6 +194,11 @@ class BackgroundTask(Generic[Result]):
             with lifeline.blocked(lifeline.INTERRUPTS), contextlib.suppress(OSError):
                 self._worker = _WorkerProcess(ProcessPool(capture=True), lambda _: work(), None)
 
+    @property
+    def is_running(self) -> bool:
+        """True if another process is still at work on the task."""
+        return self._worker is not None and not self._worker.pipe.poll()
+
     def result(self, seconds: float) -> Result:
         """Wait for the result. Raises LimitReached, ProcessDied, or the error of the task."""
         if self._worker is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Mapping
 from enum import Enum
+from functools import lru_cache
 from typing import Any
 
 from ..ir.nodes import SpecIR
@@ -45,10 +46,16 @@ class Universe:
             if isinstance(kind, EnumType) and kind.name != "str":
                 enums.setdefault(kind.name, _enum(kind))
             elif isinstance(kind, RecordType) and kind.name not in records:
-                names = [name for name, _ in kind.fields]
-                records[kind.name] = dataclasses.make_dataclass(kind.name, names, frozen=True)
+                names = tuple(name for name, _ in kind.fields)
+                records[kind.name] = _record(kind.name, names)
         nodes = {s.name: tuple(Node(s, i) for i in range(s.size)) for s in spec.sorts}
         return cls(enums, records, nodes)
+
+
+@lru_cache(maxsize=1024)
+def _record(name: str, fields: tuple[str, ...]) -> type:
+    """A class for a record. Making one compiles six methods, and a check needs it repeatedly."""
+    return dataclasses.make_dataclass(name, fields, frozen=True)
 
 
 def _enum(kind: EnumType) -> type[Enum]:

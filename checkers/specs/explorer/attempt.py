@@ -198,7 +198,7 @@ class ExplorationAttempt:
         from .queries.shortest_runs import ShortestRunFinder
 
         seconds = self.options.shortest_runs + _FOR_RUNS * self.search.figures.seconds
-        return ShortestRunFinder(self.compiled, self.search).runs(Deadline(seconds))
+        return ShortestRunFinder(self.upgrade.current, self.search).runs(Deadline(seconds))
 
     def _result(self, reason: SearchEnd) -> CheckResult:
         verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint

@@ -29,6 +29,10 @@ PILOT = 1 << 22
 """Words of states that are searched in the declared types: about the time of a compilation."""
 _WORDS_A_STATE = 8  # that take as long as the fixed work on a state
 _WORTH = 0.75  # of the words of a state, at most, for narrow code to be made
+# The types of a translation come from its states, so narrower ones seldom last.
+_WORTH_IF_INFERRED = 0.5
+_SIZE_A_PILOT = 50_000  # characters of a translation's LLVM IR, for each pilot that it waits
+_MOST_PILOTS = 8
 
 
 @retries_with_capacity(ENGINE)
@@ -215,7 +219,9 @@ class _Attempts:
             recode = recoder(*layouts, before.search.figures.distinct)
             attempt.search.go_on_from(before.search, recode)
         if self._may_narrow:
-            attempt.search.ask_at(_pilot_states(compiled), partial(self._narrows, attempt))
+            attempt.search.ask_at(
+                _states_before_narrowing(compiled), partial(self._narrows, attempt)
+            )
         if self._choice and (due := self._choice.due_at(options.limits.max_states)):
             attempt.search.ask_at(due, partial(self._reduces, attempt))
         self._last = attempt
@@ -230,7 +236,8 @@ class _Attempts:
         widths = first_widths(wide, attempt.search, _pilot_states(wide))
         with suppress(SpecErrors, LayoutError):
             layout = StateLayout.of_spec(narrowed(wide.native.spec, widths).ir)
-            if layout.words <= _WORTH * wide.native.words:
+            worth = _WORTH_IF_INFERRED if self._instance.is_translation else _WORTH
+            if layout.words <= worth * wide.native.words:
                 self._fresh_code = self._code(widths)
         return self._fresh_code is not None
 
@@ -262,8 +269,13 @@ class _Attempts:
 
 
 def _pilot_states(compiled: CompiledCheck) -> int:
-    """The states after which a search looks at its widths."""
+    """The states from which a search takes its widths."""
     return PILOT // (compiled.native.words + _WORDS_A_STATE)
+
+
+def _states_before_narrowing(compiled: CompiledCheck) -> int:
+    pilots = compiled.native.size // _SIZE_A_PILOT if compiled.instance.is_translation else 1
+    return _pilot_states(compiled) * min(max(1, pilots), _MOST_PILOTS)
 
 
 def _can_go_on(last: ExplorationAttempt, compiled: CompiledCheck) -> bool:

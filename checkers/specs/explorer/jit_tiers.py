@@ -35,7 +35,8 @@ A multiple of the time taken so far.
 """
 _USUAL_SIZE = 250_000  # characters of LLVM IR, beyond which patience grows with the size
 _COST = {MEDIUM: 0.4, FAST: 1.0}  # of making code, relative to fast code
-_LOSS = {QUICK: 1.0, MEDIUM: 0.25}  # of time in a search, relative to quick code
+_LOSS = {QUICK: 1.0, MEDIUM: 0.4}  # of time in a search, relative to quick code
+_WAIT_WITH_SPARE_CORE = {QUICK: 0.0, MEDIUM: 0.4}  # of the patience
 _BRIEF = 0.2  # of `PATIENCE`: a shorter search does not count, and a longer one gets fast kernels
 _POLL_SECONDS = 0.01
 
@@ -58,13 +59,19 @@ class JitTierUpgrade:
         self._kernels: BackgroundKernelBuild | None = None
         self._since = 0.0  # when what is under way was begun
 
+    @property
+    def current(self) -> CompiledCheck:
+        """The check with the best code so far."""
+        return self._compiled
+
     def __call__(self) -> SpecEntryPoints | None:
         """New functions for the search to switch to, or None to keep the current ones."""
         now = time.process_time()
         if self._started is None:
             self._started = now
         self._used = now - self._started
-        if self._used < _BRIEF * PATIENCE:
+        is_known_to_last = self._has_spare_core and self._earlier > 0
+        if self._used < _BRIEF * PATIENCE and not is_known_to_last:
             return None
         self._renew_kernels()
         if self._under_way is None and self._todo and self._is_due(self._todo[0]):
@@ -80,9 +87,10 @@ class JitTierUpgrade:
         return self._functions()
 
     def _is_due(self, spec: NativeSpec) -> bool:
-        if spec.level == QUICK and self._has_spare_core:
-            return True
-        return self._used >= self._patience or self._would_have_paid(spec)
+        wait = self._patience
+        if self._has_spare_core:
+            wait *= _WAIT_WITH_SPARE_CORE[spec.level]
+        return self._used >= wait or self._would_have_paid(spec)
 
     def _would_have_paid(self, spec: NativeSpec) -> bool:
         """True if all searches together have lost as much time as the next level takes to make."""

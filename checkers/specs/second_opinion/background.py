@@ -22,6 +22,8 @@ if TYPE_CHECKING:
 _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
 
+_MANY_STATES = 10_000  # for each second: more than a comparison is expected to cover
+
 Opinion = TypeVar("Opinion")
 
 
@@ -51,14 +53,15 @@ class BackgroundComparison:
         self._instance = instance
         self._compare = compare
         self._seconds = seconds
+        self._retracing: BackgroundTask[SecondOpinion] | None = None
         self._background = self._begun(lambda one: one.searched(seconds)) if seconds else None
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._background is not None:
-            self._background.close()
+        for task in filter(None, (self._background, self._retracing)):
+            task.close()
 
     def _begun(self, work: Callable[[CrossCheck], SecondOpinion]) -> BackgroundTask[SecondOpinion]:
         def compared() -> SecondOpinion:
@@ -77,6 +80,8 @@ class BackgroundComparison:
 
     def opinion(self, result: CheckResult | None = None) -> SecondOpinion:
         """Wait for the comparison, and hold an engine's result against it."""
+        if result is not None:
+            self._retrace_meanwhile(result)
         found = SecondOpinion() if self._background is None else self._awaited(self._background)
         if result is not None and self._background is not None and not found.difference:
             found = self._of_result(found, result)
@@ -87,6 +92,17 @@ class BackgroundComparison:
         if found.failed and result is not None:
             found = replace(found, obstacle="it meets a failure that a full search would show")
         return replace(found, unconfirmed=tuple(may_differ(self._instance)))
+
+    def _retrace_meanwhile(self, result: CheckResult) -> None:
+        """Use the core of a search that has ended first to compare along its shortest runs.
+
+        The depth of the levels is not known yet, so all runs are taken, with twice the time.
+        """
+        runs = [run for run in result.shortest_runs if run]
+        is_large = (result.distinct_states or 0) > _MANY_STATES * self._seconds
+        if runs and is_large and self._background and self._background.is_running:
+            seconds = 2 * max(self._seconds, 1)
+            self._retracing = self._begun(lambda comparison: comparison.retraced(runs, seconds))
 
     def along(self, traces: Sequence[Trace]) -> SecondOpinion:
         """Compare along the runs of some traces."""
@@ -101,7 +117,10 @@ class BackgroundComparison:
         known = [one for one in runs if one]
         deep = [one for one in known if len(one.states) > found.depth]
         more = SecondOpinion()
-        if deep:
+        if self._retracing is not None:
+            deep = known
+            more = awaited(self._retracing, 2 * max(self._seconds, 1), SecondOpinion)
+        elif deep:
             more = self._awaited(self._begun(lambda one: one.retraced(deep, max(self._seconds, 1))))
         followed = len(known) - len(deep) + more.shortest_runs
         found = replace(found, difference=more.difference, obstacle=more.obstacle)

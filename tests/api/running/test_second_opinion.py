@@ -545,7 +545,11 @@ def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(confir
 
 
 @pytest.mark.parametrize("words", [(), ("--symmetry",)], ids=["plain", "symmetry"])
-def test_the_shortest_run_to_each_branch_is_followed(check, monkeypatch, words):
+@pytest.mark.parametrize("ends_first", ["comparison", "search"])
+def test_the_shortest_run_to_each_branch_is_followed(check, monkeypatch, words, ends_first):
+    background = "quorate.checkers.specs.second_opinion.background"
+    monkeypatch.setattr(f"{background}._MANY_STATES", 0)
+    monkeypatch.setattr(f"{background}.BackgroundTask.is_running", ends_first == "search")
     body = """
     left: int = 9
     busy: dict[Node, bool] = each(False)

@@ -66,7 +66,8 @@ def object_code(text: str, level: int) -> bytes:
     """The object code of a module."""
     module = llvm.parse_assembly(text)
     machine = target_machine(level)
-    _optimise(module, machine, level)
+    if level > QUICK:  # Its register allocator spills all that passes would take out of memory.
+        _optimise(module, machine, level)
     return bytes(machine.emit_object(module))
 
 

@@ -204,7 +204,11 @@ def compile_quickly(
     )
     if once:
         return source.compiled(QUICK, kept=False)
-    return source.kept(FAST) or source.kept(MEDIUM) or source.kept(QUICK) or source.assembled()
+    kept = source.kept(FAST) or source.kept(MEDIUM) or source.kept(QUICK)
+    # An earlier search may have left medium code for some of the functions.
+    if kept is None or (kept.next_level == MEDIUM and source.seconds_searched()):
+        return source.assembled()
+    return kept
 
 
 @dataclass(frozen=True)

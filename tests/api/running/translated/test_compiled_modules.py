@@ -242,6 +242,22 @@ def test_workers_and_disk(tmp_path, monkeypatch):
     assert result.disk_bytes
 
 
+def test_an_edit_keeps_the_hints_as_long_as_the_states_fit(tmp_path, monkeypatch, translations):
+    monkeypatch.setenv("QUORATE_COMPILE", "auto")
+    monkeypatch.setattr(pilot, "_LEAST_SECONDS", -1)
+    monkeypatch.setattr(pilot.Pilot, "_is_long", lambda *_: True)
+    path = queue(tmp_path)
+    require_agreement(path)
+    hints = translations.call_args.args[2]
+    path.write_text(QUEUE.replace("queue # <<>>", "Len(queue) > 0"))
+    with monkeypatch.context() as patch:
+        patch.delattr(samples.RandomRuns, "walk")
+        require_agreement(path)
+    assert translations.call_args.args[2] == hints
+    path.write_text(QUEUE.replace("sent < Most", "sent < 8 * Most"))
+    require_agreement(path)
+
+
 def test_a_checkpoint_resumes_without_the_cache_and_with_other_hints(tmp_path, monkeypatch):
     path = queue(tmp_path, most=12)
     with monkeypatch.context() as patch:

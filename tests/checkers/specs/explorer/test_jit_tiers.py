@@ -13,13 +13,14 @@ from contextlib import suppress
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import SearchProgress, explore, jit_tiers
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
-from quorate.checkers.specs.explorer.jit import kernel_code
+from quorate.checkers.specs.explorer.jit import background, kernel_code
 from quorate.checkers.specs.explorer.jit.background import SubprocessCall, builds_finished_last
 from quorate.checkers.specs.explorer.jit.codegen import FAST, QUICK
 from quorate.checkers.specs.explorer.jit.functions import SpecEntryPoints
@@ -362,6 +363,36 @@ def test_a_command_waits_for_code_after_its_result(searching: Callable[..., list
         events = searching(0.9)
         raise KeyboardInterrupt
     assert events == ["begun", "given up"]
+
+
+@pytest.mark.parametrize(("cores", "expected"), [(1, []), (2, ["begun", "given up"])])
+def test_a_command_tries_a_spare_core_early_and_does_not_wait_for_it(
+    searching: Callable[..., list[str]],
+    monkeypatch: pytest.MonkeyPatch,
+    cores: int,
+    expected: list[str],
+) -> None:
+    monkeypatch.setattr(background, "usable_cores", lambda: cores)
+    for _ in range(2):
+        with builds_finished_last():
+            events = searching(0.3)
+        assert events == expected
+
+
+@pytest.mark.usefixtures("impatient")
+def test_a_search_takes_over_kernels_that_were_begun_ahead(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(background, "usable_cores", lambda: 2)
+    code = kernel_code._object_code(QUICK, kernel_code._bitcode("wide"))
+    start = mock.Mock(return_value=mock.Mock(answer=lambda: code))
+    monkeypatch.setattr(kernel_code, "SubprocessCall", start)
+    monkeypatch.setattr(kernel_code, "_ready", {})
+    with builds_finished_last():
+        kernel_code.build_ahead()
+        kernel_code.BackgroundKernelBuild.start(wide=True)
+        assert not kernel_code.BackgroundKernelBuild.wanted(wide=True)
+    with builds_finished_last():
+        kernel_code.build_ahead()
+    assert start.call_count == 1
 
 
 def test_patience_does_not_run_out_while_others_have_the_processor(
