@@ -25,7 +25,7 @@ Image = frozenset[MachineState]
 
 
 class NestingError(MemoryError):
-    """A chain of objects is longer than the stack has room for."""
+    """A chain of objects is too long for the stack."""
 
 
 class MachineStep(NamedTuple):
@@ -106,6 +106,8 @@ class Conventions(NamedTuple):
 
     With `suggests_bounds`, a search that does not end proposes guards, which are in Python.
     With `reports_later_errors`, an error counts even if it is found after a violation.
+    With `redraws_cut_steps`, a random run takes another step in place of one that leaves the
+    constraint. Otherwise it ends there.
     """
 
     interpreter: str
@@ -113,6 +115,7 @@ class Conventions(NamedTuple):
     waiting_claims: str
     suggests_bounds: bool
     reports_later_errors: bool
+    redraws_cut_steps: bool
 
 
 class MachineAction(Protocol):

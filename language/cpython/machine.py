@@ -50,7 +50,8 @@ class AliasedState(tuple[Value, ...]):
     def of(cls, machine: SpecMachine, snapshot: Snapshot) -> AliasedState:
         """The state of a snapshot."""
         made = cls(machine.objects.state(snapshot))
-        made.machine, made.snapshot = machine, snapshot
+        made.machine = machine
+        made.snapshot = snapshot
         return made
 
     def __eq__(self, other: object) -> bool:
@@ -92,6 +93,7 @@ class SpecMachine(PropertyEvaluator):
         waiting_claims="@eventually or @leads_to",
         suggests_bounds=True,
         reports_later_errors=True,
+        redraws_cut_steps=False,  # A recorded seed must give the same runs.
     )
     action_constraint: Predicate | None = None
     unchecked: Sequence[UncheckedClaim] = ()

@@ -58,6 +58,7 @@ class ModuleMachine:
         waiting_claims="<>P or P ~> Q",
         suggests_bounds=False,
         reports_later_errors=False,  # TLC stops at a violation of TypeOK, before its consequences.
+        redraws_cut_steps=True,  # Constraints are the usual bounds, and would keep runs short.
     )
 
     def __init__(

@@ -171,9 +171,12 @@ class _PlainRuns(CPythonStateSearch):
         number = self._store(target, self._mapped(last, target, path), path)
         for claim in self._of_steps:
             self._judge(claim, [self.states[last], target], path)
-        if number == OUTSIDE and not self.failures:
-            self._taken.pop()  # To end here would keep runs short wherever a bound is near.
-        return not self.failures
+        if self.failures:
+            return False
+        if number == OUTSIDE and self.machine.conventions.redraws_cut_steps:
+            self._taken.pop()
+            return True
+        return number != OUTSIDE
 
     def _fail(self, finding: EvidenceRun) -> None:
         if finding.trap and finding.path and self._budget.goes_past(finding.trap):

@@ -15,7 +15,16 @@ from quorate.checkers.specs.explorer.states.layout import StateLayout
 from quorate.checkers.specs.stateful.swarm import native, search, views
 from quorate.checkers.specs.stateful.swarm.limits import NOT_SHRUNK, SwarmLimits
 from quorate.checkers.specs.stateful.swarm.plain import swarm_under_cpython
-from quorate.language import Instance, Spec, action, between, instantiate, invariant, require
+from quorate.language import (
+    Instance,
+    Spec,
+    action,
+    between,
+    constraint,
+    instantiate,
+    invariant,
+    require,
+)
 from quorate.language.cpython_fallback import under_cpython
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.specs.stateful.test_random_runs import (
@@ -191,3 +200,19 @@ def test_a_deep_flaw_is_found_among_many_nodes(name) -> None:
     instance = build(case.model, settings.parameters, settings.flaws)
     result = search.swarm(instance, properties=settings.properties, budget=SwarmLimits(steps=10**7))
     assert [violation.property for violation in result.violations] == [case.entry.violates]
+
+
+class Confined(Spec):
+    count: int = 0
+
+    @action
+    def add(self) -> None:
+        self.count += 1
+
+    @constraint
+    def small(self) -> bool:
+        return self.count < 1
+
+
+def test_a_plain_run_of_a_class_ends_where_it_leaves_the_constraint():
+    assert plain(Confined, runs=5).coverage == {"add": 5}
