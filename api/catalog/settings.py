@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any
@@ -133,7 +133,7 @@ def resolve_settings(
     return CheckSettings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
-        properties=None if names is None else _with_claims(model, names, implied),
+        properties=None if names is None else _with_claims(model, names),
         deadlock=DEADLOCK in (names or ()) or (model.checks_deadlock and not are_listed),
         symmetry=_symmetry(model, given, entry, bounds),
         entry=entry,
@@ -142,10 +142,9 @@ def resolve_settings(
     )
 
 
-def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple[str, ...]:
-    """The names that are not implied, and their parts."""
-    named = [name for name in names if name not in implied]
-    return _once(name for name in (*named, *model.parts_of(named)) if name in model.properties)
+def _with_claims(model: Model, names: Sequence[str]) -> tuple[str, ...]:
+    """The properties among some names, and their parts."""
+    return _once(name for name in (*names, *model.parts_of(names)) if name in model.properties)
 
 
 def _first(model: Model, given: CliOverrides) -> InstanceEntry | None:

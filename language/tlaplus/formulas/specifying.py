@@ -217,7 +217,9 @@ class _Reader:
             for number, part in enumerate(parts, 1):
                 name = source.name if len(parts) == 1 else f"{source.name}_{number}"
                 claims.append(replace(part, name=name))
-        named = zip(claims, unique([claim.name for claim in claims]), strict=True)
+        # The check for deadlocks has its name among those of the claims.
+        _, *names = unique(["deadlock", *(claim.name for claim in claims)])
+        named = zip(claims, names, strict=True)
         return tuple(replace(claim, name=name) for claim, name in named)
 
     def _parts_of(self, source: Definition) -> list[Claim]:

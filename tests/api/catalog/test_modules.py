@@ -269,3 +269,14 @@ def test_a_small_module_needs_no_compiler():
     imported = subprocess.run(command, capture_output=True, text=True, check=True).stderr
     assert "quorate.language.tlaplus" in imported
     assert not re.findall(r"llvmlite|numpy|compiler\.translation|event_loop\.scheduler", imported)
+
+
+@pytest.mark.parametrize(
+    ("keyword", "formula", "verdict"),
+    [("INVARIANT", "turns < 1", "violated"), ("PROPERTY", "WF_vars(Next)", "inconclusive")],
+)
+def test_a_claim_may_have_the_name_of_the_check_for_deadlocks(check, keyword, formula, verdict):
+    edit("Lock.tla", "Early == turns < 1", f"deadlock == {formula}")
+    edit("Lock.tla", "Next == ", r"Next == UNCHANGED vars \/ ")
+    edit("Lock.cfg", "INVARIANT Exclusive", f"{keyword} deadlock")
+    assert check().json["verdict"] == verdict
