@@ -290,7 +290,8 @@ def _found(config: pytest.Config, name: T) -> T | str:
     if name.endswith((".toml", ".tla")):
         return str(from_root(config, name))
     place, _, member = name.rpartition(":")
-    return f"{from_root(config, place)}:{member}" if place.endswith((".py", ".tla")) else name
+    is_file = place.endswith(".py") or (place.endswith(".tla") and not member.isidentifier())
+    return f"{from_root(config, place)}:{member}" if is_file else name
 
 
 def from_root(config: pytest.Config, place: str | Path) -> Path:
