@@ -21,8 +21,8 @@ from typing import Any
 from ..base.kinds import NodeSort
 from .core import FrozenMap, Node, Text, Value, order_key
 
-_FIELD = re.compile(r"[0-9_]*[A-Za-z][A-Za-z0-9_]*")
-_ESCAPES = str.maketrans(
+FIELD_NAME = re.compile(r"[0-9_]*[A-Za-z][A-Za-z0-9_]*")
+ESCAPES = str.maketrans(
     {"\\": r"\\", '"': r"\"", "\n": r"\n", "\t": r"\t", "\r": r"\r", "\f": r"\f"}
 )
 
@@ -153,7 +153,7 @@ def tla_function(pairs: Iterable[tuple[Value, Value]]) -> TlaFunction | TlaSeque
     indices = range(1, len(results) + 1)
     if all(type(key) is int and key in indices for key in results):
         return TlaSequence(results[index] for index in indices)
-    if all(isinstance(key, str) and _FIELD.fullmatch(key) for key in results):
+    if all(isinstance(key, str) and FIELD_NAME.fullmatch(key) for key in results):
         return TlaRecord(results)
     return TlaFunction(results)
 
@@ -165,7 +165,7 @@ def tla_text(value: Value, part: Callable[[Value], str] | None = None) -> str:
         case bool():
             return "TRUE" if value else "FALSE"
         case str():
-            return f'"{value.translate(_ESCAPES)}"'
+            return f'"{value.translate(ESCAPES)}"'
         case Node():
             return value.name
         case TlaSet():

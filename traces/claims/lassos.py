@@ -77,9 +77,6 @@ def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe)
     return None
 
 
-case_text = call_text  # its earlier name
-
-
 def finite_runs_note(ir: SpecIR) -> list[Omission]:
     """The limit, if there is one, of a command that looks at finite runs only."""
     names = ", ".join(item.name for item in ir.properties if item.kind.of_runs)

@@ -106,11 +106,13 @@ class CrossCheck(ABC):
                     if time.thread_time() > end:
                         return
                     numbers = self._compiled.numbered(state)
-                    here = {(one.snapshot, action): one for one in visits if one.state == numbers}
-                    after |= {
-                        k: self._expand(one, action) for k, one in here.items() if k not in after
+                    here = {
+                        (pair.snapshot, action): pair for pair in visits if pair.state == numbers
                     }
-                    visits = [one for key in here for one in after[key]]
+                    after |= {
+                        k: self._expand(pair, action) for k, pair in here.items() if k not in after
+                    }
+                    visits = [pair for key in here for pair in after[key]]
                 done.append(run)
 
         return replace(self._opinion(work), shortest_runs=len(done))
@@ -127,19 +129,26 @@ class CrossCheck(ABC):
                     self._wander(starts, lambda: time.thread_time() - begun < seconds)
                     return
                 following += self._expand(visit, new=True)
-            level, self._depth = following, self._depth + 1
+            level = following
+            self._depth += 1
 
     def _wander(self, starts: list[StatePair], goes_on: Callable[[], bool]) -> None:
         """Take random runs. Each action that is enabled is as likely as any other."""
-        chance, options, length = random.Random(0), list[list[StatePair]](), 0
+        chance = random.Random(0)
+        options: list[list[StatePair]] = []
+        length = 0
         while starts and goes_on():
             if not options or length == _LONGEST_RUN:
-                options, length, self._runs = [starts], 0, self._runs + 1
-            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[StatePair]]()
-            for one in self._expand(visit):
-                if one.label is not None and one.snapshot != visit.snapshot:
-                    by_action.setdefault(one.label.action, []).append(one)
-            options, length = list(by_action.values()), length + 1
+                options = [starts]
+                length = 0
+                self._runs += 1
+            visit = chance.choice(chance.choice(options))
+            by_action: dict[str, list[StatePair]] = {}
+            for pair in self._expand(visit):
+                if pair.label is not None and pair.snapshot != visit.snapshot:
+                    by_action.setdefault(pair.label.action, []).append(pair)
+            options = list(by_action.values())
+            length += 1
 
     def _follow(self, trace: Trace, end: float) -> list[StatePair]:
         """Return the states one step after a trace. A lasso is followed twice around its loop."""
@@ -148,8 +157,8 @@ class CrossCheck(ABC):
         for state in map(self._compiled.numbered, trace.states + again):
             if time.thread_time() > end:
                 raise CrossCheckUnavailable("there was no time for all of the counterexample")
-            here = {one.snapshot: one for one in visits if one.state == state}
-            visits = [one for visit in here.values() for one in self._expand(visit)]
+            here = {pair.snapshot: pair for pair in visits if pair.state == state}
+            visits = [pair for visit in here.values() for pair in self._expand(visit)]
         return visits
 
 
@@ -157,12 +166,12 @@ def difference_between(
     names: Sequence[str], own: list[State], theirs: list[State], interpreter: str
 ) -> str:
     """Describe how the next states under an interpreter differ from those of compiled code."""
-    ours = next((one for one in own if one not in theirs), None)
-    other = next((one for one in theirs if one not in own), None)
+    ours = next((state for state in own if state not in theirs), None)
+    other = next((state for state in theirs if state not in own), None)
     if ours is None or other is None:
         side = interpreter if other is None else "compiled code"
         return f"there is a next state that only {side} has"
-    named = (dict(zip(names, one, strict=True)) for one in (ours, other))
+    named = (dict(zip(names, state, strict=True)) for state in (ours, other))
     for found in state_differences(*named):
         left, right = (", ".join(side) or "nothing" for side in (found.left, found.right))
         verb = "has" if found.elements else "is"

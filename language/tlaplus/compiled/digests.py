@@ -21,7 +21,7 @@ from .samples import state_text
 _SOURCES = "tlaplus/**/*.py", "ir/*.py", "values/*.py", "base/kinds.py"
 
 
-def digest_of(specification: Specification) -> str:
+def translation_key(specification: Specification) -> str:
     """A digest of a specification with its positions in files, and of our own code."""
     module = specification.module
     parts = {**vars(specification), "module": (module.name, module.variables, module.order.names)}

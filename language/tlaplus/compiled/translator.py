@@ -90,9 +90,9 @@ class ModuleTranslator:
 
     @cached_property
     def _exact_key(self) -> str:
-        from .digests import digest_of
+        from .digests import translation_key
 
-        return digest_of(self._specification)
+        return translation_key(self._specification)
 
 
 def restricted(

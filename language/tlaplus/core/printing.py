@@ -2,22 +2,16 @@
 
 from __future__ import annotations
 
-import re
-
+from ...values.tla import ESCAPES, FIELD_NAME
 from .order import ValueOrder
 from .values import Function, Value
-
-_FIELD = re.compile(r"[0-9_]*[A-Za-z]\w*", re.ASCII)
-_ESCAPES = str.maketrans(
-    {"\\": r"\\", '"': r"\"", "\n": r"\n", "\t": r"\t", "\r": r"\r", "\f": r"\f"}
-)
 
 
 def shown(value: Value, order: ValueOrder) -> str:
     """A value as an expression, on one line."""
     kind = type(value)
     if kind is str:
-        return f'"{value.translate(_ESCAPES)}"'
+        return f'"{value.translate(ESCAPES)}"'
     if kind is tuple:
         return "<<" + ", ".join([shown(item, order) for item in value]) + ">>"
     if kind is frozenset:
@@ -25,7 +19,7 @@ def shown(value: Value, order: ValueOrder) -> str:
     if kind is not Function:
         return repr(value)
     keys = order.sorted(value)
-    if all(type(key) is str and _FIELD.fullmatch(key) for key in keys):
+    if all(type(key) is str and FIELD_NAME.fullmatch(key) for key in keys):
         return "[" + ", ".join([f"{key} |-> {shown(value[key], order)}" for key in keys]) + "]"
     pairs = [f"{shown(key, order)} :> {shown(value[key], order)}" for key in keys]
     return "(" + " @@ ".join(pairs) + ")"

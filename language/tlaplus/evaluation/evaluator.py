@@ -17,7 +17,7 @@ from .explaining import explained
 from .generation.program import Mode, Program, Unit
 from .generation.scopes import Operand, Phase
 from .generation.units import written
-from .recursion import on_large_stack
+from .recursion import with_deep_recursion
 from .runtime.failures import Failure, TooLarge
 from .runtime.functions import LazyFunction
 from .runtime.lazy import MAX_BUILT, LazySet, checked_size, whole
@@ -216,7 +216,7 @@ class Evaluator:
         """Explain a failure, or evaluate again on a larger stack if that is all it lacked."""
         outcome: Any = error
         if isinstance(error, RecursionError):
-            outcome = on_large_stack(lambda: evaluate(*arguments))
+            outcome = with_deep_recursion(lambda: evaluate(*arguments))
         if isinstance(outcome, Exception):
             raise explained(outcome, self._program, term.span) from None
         return outcome

@@ -16,7 +16,7 @@ _STACK_BYTES = 256 * 2**20
 _MAX_GROWTH_BYTES = 200 * 2**20
 
 
-def on_large_stack(function: Callable[[], Any]) -> Any:
+def with_deep_recursion(function: Callable[[], Any]) -> Any:
     """The result of a function that has no effects, or the exception that it raises.
 
     The limit of frames rises in steps. An endless recursion whose argument grows would fill the

@@ -60,7 +60,7 @@ LANGUAGE: dict[str, Meaning] = {
 
 @dataclass
 class Notation:
-    """How terms were written, as far as a selector such as `Inv!2` depends on it."""
+    """The written form of terms, as far as a selector such as `Inv!2` depends on it."""
 
     chains: set[Term] = field(default_factory=set)
     conditionals: set[Term] = field(default_factory=set)

@@ -1,4 +1,4 @@
-"""What TLC does with the modules that it brings along."""
+"""The rules of TLC for the modules that it brings along."""
 
 from __future__ import annotations
 

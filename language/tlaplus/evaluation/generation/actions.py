@@ -133,7 +133,7 @@ class ActionWriter(ExpressionWriter):
     # Alternatives
 
     def _branches(self, term: Term, scope: Scope) -> bool:
-        """Whether a conjunct is more than a test or a plain assignment."""
+        """True if a conjunct is more than a test or a plain assignment."""
         if not self.facts(term).has_label and not self.reads_target(term, scope):
             return False
         match term:

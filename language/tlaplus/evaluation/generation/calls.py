@@ -23,15 +23,15 @@ class CallWriter(Writer):
         raise NotImplementedError
 
     def is_small(self, term: Term) -> bool:
-        """Whether a body is written in place of its call."""
+        """True if a body is written in place of its call."""
         return self.facts(term).size <= _MAX_INLINED_SIZE
 
     def reads_state(self, term: Term, scope: Scope) -> bool:
-        """Whether a term mentions a variable."""
+        """True if a term mentions a variable."""
         return any(self.facts(part).variables for part in self.closures(term, scope))
 
     def reads_target(self, term: Term, scope: Scope) -> bool:
-        """Whether a term mentions the state that is under construction."""
+        """True if a term mentions the state that is under construction."""
         if scope.phase is Phase.INITIAL:
             return self.reads_state(term, scope)
         return any(self.facts(part).has_prime for part in self.closures(term, scope))
@@ -110,7 +110,7 @@ class CallWriter(Writer):
         return (), closure.term, scope.inside(closure)
 
     def _has_priming_operator(self, term: terms.Call | terms.Reference, scope: Scope) -> bool:
-        """Whether a call can reach an operator argument that primes its own parameter."""
+        """True if a call can reach an operator argument that primes its own parameter."""
         return any(
             isinstance(part, terms.Lambda)
             and not self.facts(part.body).shifted.isdisjoint(part.parameters)

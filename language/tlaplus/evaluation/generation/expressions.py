@@ -94,7 +94,7 @@ class ExpressionWriter(CallWriter):
         return self._refused("an operator is no value", term)
 
     def _deserves_memo(self, term: Term, scope: Scope, mode: Mode) -> bool:
-        """Whether a loop repeats its result more often than the function around it does."""
+        """True if a loop repeats its result more often than the function around it does."""
         is_loop = isinstance(term, terms.Binding) or (
             isinstance(term, terms.Builtin) and term.name in LOOPS
         )

@@ -64,7 +64,7 @@ class Facts(NamedTuple):
 
     @property
     def is_constant(self) -> bool:
-        """Whether the value is the same in every state and scope."""
+        """True if the value is the same in every state and scope."""
         if self.variables or self.has_prime or self.has_label:
             return False
         return not any(isinstance(symbol, Name) for symbol in self.free)
@@ -74,7 +74,7 @@ _LEAF = Facts()
 
 
 def is_recursive_function(definition: Definition) -> bool:
-    r"""Whether a definition is `f[x \in S] == e`, where `e` may use `f`."""
+    r"""True if a definition is `f[x \in S] == e`, where `e` may use `f`."""
     body = definition.body
     is_function = isinstance(body, terms.Binding) and body.binder is Binder.FUNCTION
     return is_function and definition.is_recursive

@@ -35,7 +35,7 @@ class Writer:
 
     @property
     def is_deep(self) -> bool:
-        """Whether no further construct may be nested here."""
+        """True if no further construct may be nested here."""
         return self._depth > _MAX_DEPTH
 
     def fresh(self) -> str:

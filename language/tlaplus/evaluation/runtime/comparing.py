@@ -18,7 +18,7 @@ _MIXED = "cannot compare the elements of {} with each other"
 
 
 def are_incomparable(left: Value, right: Value) -> bool:
-    """Whether it is an error to compare two values."""
+    """True if it is an error to compare two values."""
     kind = type(left)
     other = type(right)
     if kind is not other:
@@ -48,7 +48,7 @@ def _are_incomparable_functions(left: Function, right: Function) -> bool:
 
 
 def all_incomparable(lefts: Iterable[Value], rights: Collection[Value]) -> bool:
-    """Whether there are pairs without a model value, and all of them are incomparable."""
+    """True if there are pairs without a model value, and all of them are incomparable."""
     has_pair = False
     for left in lefts:
         if type(left) is ModelValue:

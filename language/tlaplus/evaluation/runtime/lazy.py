@@ -50,7 +50,7 @@ class LazySet(Lazy):
         return self.description
 
     def has(self, value: Value) -> bool:
-        """Whether a value is an element."""
+        """True if a value is an element."""
         raise NotImplementedError
 
     def size(self) -> float:
@@ -149,7 +149,7 @@ def member(value: Value, values: Value) -> bool:
 
 
 def all_members(items: Iterable[Value], values: Value) -> bool:
-    """Whether all items are in a set. The outcome does not depend on their order."""
+    """True if all items are in a set. The outcome does not depend on their order."""
     failures = []
     for item in items:
         try:
@@ -163,7 +163,7 @@ def all_members(items: Iterable[Value], values: Value) -> bool:
 
 
 def includes(values: Value, part: frozenset[Value]) -> bool:
-    """Whether a set has all elements of another, which is not lazy."""
+    """True if a set has all elements of another, which is not lazy."""
     if type(values) is not frozenset:
         return all_members(part - checked_set(values).known_members, values)
     if part <= values:

@@ -22,7 +22,7 @@ def stop(_: list[Value]) -> NoReturn:
 
 
 def is_satisfiable(action: Callable[[Callable[[list[Value]], None]], None]) -> bool:
-    """Whether an action has a step."""
+    """True if an action has a step."""
     try:
         action(stop)
     except _Satisfied:
