@@ -168,6 +168,7 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
     def check(
         spec: type[Spec] | str,
         *,
+        cfg: str | Path | None = None,
         instance: str | None = None,
         parameters: Mapping[str, Setting] | None = None,
         flaws: Sequence[str] = (),
@@ -176,7 +177,7 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
         time_limit: float | None = None,
     ) -> CheckResult:
         return checked(
-            _found(request.config, spec),
+            _configured(request.config, spec, cfg),
             instance=instance,
             parameters=parameters or {},
             flaws=flaws,
@@ -203,6 +204,7 @@ def check_code(
         spec: type[Spec] | str,
         *,
         against: AdapterLike | None = None,
+        cfg: str | Path | None = None,
         instance: str | None = None,
         parameters: Mapping[str, Setting] | None = None,
         flaws: Sequence[str] = (),
@@ -212,7 +214,7 @@ def check_code(
         runs: int | None = None,
     ) -> Conformance | NodeResult:
         return conformed(
-            _found(request.config, spec),
+            _configured(request.config, spec, cfg),
             against=_found(request.config, against),
             instance=instance,
             parameters=parameters or {},
@@ -292,6 +294,18 @@ def _found(config: pytest.Config, name: T) -> T | str:
     place, _, member = name.rpartition(":")
     is_file = place.endswith(".py") or (place.endswith(".tla") and not member.isidentifier())
     return f"{from_root(config, place)}:{member}" if is_file else name
+
+
+def _configured(
+    config: pytest.Config, spec: type[Spec] | str, cfg: str | Path | None
+) -> type[Spec] | str:
+    """A spec with its configuration, which is in pytest's root folder or beside the module."""
+    from ..api.arguments import model_name
+
+    if cfg is None:
+        return _found(config, spec)
+    rooted = from_root(config, cfg)
+    return model_name(_found(config, spec), rooted if rooted.is_file() else cfg)
 
 
 def from_root(config: pytest.Config, place: str | Path) -> Path:

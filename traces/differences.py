@@ -11,7 +11,15 @@ from ..language.runtime.frozen import freeze
 from ..language.values.core import FrozenBag, FrozenMap, Text, Value
 from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from ..language.values.mutable_records import original_class
-from ..language.values.tla import TlaFunction, TlaSequence, TlaSet, TlaValue, entry_name, tla_text
+from ..language.values.tla import (
+    TlaFunction,
+    TlaSequence,
+    TlaSet,
+    TlaValue,
+    TlaVariable,
+    entry_name,
+    tla_text,
+)
 from ..language.values.tuples import is_row
 from .formatting import FEW, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
@@ -125,7 +133,11 @@ def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:
     """The fields in which two states differ; a variable that `right` leaves out is not compared."""
     found: list[FieldDiff] = []
     for name, value in left.items():
-        if (theirs := right.get(name, IGNORE)) is not IGNORE and not is_same(value, theirs):
+        if (theirs := right.get(name, IGNORE)) is IGNORE:
+            continue
+        if type(name) is TlaVariable and isinstance(value, int):
+            found += tla_differences(value, theirs, name)
+        elif not is_same(value, theirs):
             found += differences(value, theirs, name)
     return tuple(found)
 

@@ -465,6 +465,12 @@ class Manifest:
                 return entry
         raise unknown(f"instance of {self.name}", name, [entry.name for entry in self.instances])
 
+    def instance_for(self, implementation: str) -> str:
+        """The instance that an implementation names, or else the first that is to hold."""
+        named = (x.instance for x in self.implementations if x.name == implementation)
+        holding = (x.name for x in self.instances if x.expected != "violated")
+        return next(filter(None, (*named, *holding)), "")
+
     def driven_on(self, code: ImplementationEntry) -> InstanceEntry:
         """The instance for an implementation that is tested in only one, as with `--cover`.
 

@@ -214,6 +214,11 @@ class Model(abc.ABC):
         """The name of the model with another configuration. Raises UsageError."""
         raise UsageError(f"--cfg {cfg} is for a TLA+ module, which {self.name} is not")
 
+    def failing_instance(self, found_in: Instance, claim: str) -> str | None:
+        """The instance of a module that has the same constants, and is meant to violate a claim."""
+        del found_in, claim
+        return None
+
     def for_code(self, implementation: str = "") -> Model:
         """The model with the configuration in which an implementation is tested."""
         del implementation

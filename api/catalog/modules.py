@@ -244,12 +244,16 @@ class ModuleModel(Model):
         return self if self.is_pinned or name is None else self.for_instance(name)
 
     def _instance_for(self, implementation: str) -> str | None:
-        """The instance that an implementation names, or else the first that is to hold."""
-        if self.manifest is None:
-            return None
-        named = (x.instance for x in self.manifest.implementations if x.name == implementation)
-        holding = (x.name for x in self.manifest.instances if x.expected != "violated")
-        return next(filter(None, (*named, *holding)), None)
+        return (self.manifest.instance_for(implementation) or None) if self.manifest else None
+
+    def failing_instance(self, found_in: Instance, claim: str) -> str | None:
+        """See `Model`."""
+        for entry in self.manifest.instances if self.manifest else ():
+            if entry.violates and claim in (entry.violates, *self.parts_of([entry.violates])):
+                source = replace(self.source, cfg=self._configuration_of(entry))
+                if source.defaults | source.overrides(entry.parameters) == found_in.parameters:
+                    return entry.name
+        return None
 
     def correct_designs(self, failing: Instance, implementation: str) -> Iterator[Instance]:
         """The code's instance with the failing one's nodes and bounds, then with all its sizes."""

@@ -327,7 +327,9 @@ def _from_name(text: str, folder: Path) -> AnyModel:
         return from_manifest(known)
     if own is not None:
         return dataclasses.replace(from_manifest(own), name=text)
-    hint = "a spec of your own: `path/to/file.py` or `package.module:Class`"
+    if os.path.isfile(f"{text}.tla"):
+        raise UsageError(f"a module is named with its ending: write {text}.tla")
+    hint = "a spec of your own: `path/to/file.py`, `Module.tla` or `package.module:Class`"
     names = [*project.manifests, *manifests()]
     told = str(unknown("model", text, names, hint, only_close=bool(project.problems)))
     raise UsageError("\n".join([*project.problems, told]))  # one of them may be its manifest

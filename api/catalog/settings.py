@@ -128,7 +128,8 @@ def resolve_settings(
         implied.add(ASSERTIONS)
     for name in names or ():
         if name not in model.properties and name not in implied and not model.parts_of([name]):
-            raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
+            hint = "" if model.classes else "add others to the .cfg, under INVARIANT or PROPERTY"
+            raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK], hint)
     are_listed = given.properties or (entry and entry.properties is not None)
     return CheckSettings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),

@@ -54,9 +54,15 @@ def reported_manifest(model: Model, set_: Sequence[str]) -> Manifest:
         return implied_manifest(model, set_)
     if manifest.module is None or (model.instances and model.all_instances == manifest.instances):
         return manifest
-    # Implementations may name the instances of other configurations.
     instances = model.instances or implied_manifest(model, set_).instances
-    return replace(manifest, instances=instances, implementations=(), runs=())
+    names = {entry.name for entry in model.instances}
+    is_to_fail = any(entry.expected == "violated" for entry in instances)
+    placed = (replace(x, instance=manifest.instance_for(x.name)) for x in manifest.implementations)
+    code = tuple(x for x in placed if x.instance in names or is_to_fail)
+    # A counterexample is replayed beside the design that the code is to follow.
+    designs = {entry.instance for entry in code} - names
+    instances += tuple(entry for entry in manifest.instances if entry.name in designs)
+    return replace(manifest, instances=instances, implementations=code, runs=())
 
 
 def _manifest(model: Model, file: Path, spec: str, entry: InstanceWithoutManifest) -> Manifest:

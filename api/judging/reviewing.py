@@ -111,6 +111,7 @@ def subject_of(
         unwound=partial(unwound, model),
         random_steps=CampaignCounts.configured().review_steps,
         translating=partial(_translating, model, settled[0]),
+        is_module=not model.classes,
         left_out=() if instances or set_ else tuple(_of_other_configurations(model)),
     )
 

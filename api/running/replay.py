@@ -174,7 +174,8 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         trace = loaded.trace
         correct = None if against is None else _correct_design(loaded, against)
         if correct is not None:  # The configuration is the flaw, and the code never gets it.
-            about = replace(about, flaws=(about.instance,), parameters=stored(correct.parameters))
+            mistake = _failing_instance(loaded) or ""
+            about = replace(about, flaws=(mistake,), parameters=stored(correct.parameters))
             trace = replace(trace, meta=about)
         result = replay_alone(
             trace,
@@ -202,12 +203,20 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         return result
 
 
+def _failing_instance(loaded: LoadedTrace) -> str | None:
+    """The instance that is meant to fail as a trace does, even if its check did not name it."""
+    about = loaded.trace.meta
+    if accepted(loaded):
+        return about.instance
+    return loaded.model.failing_instance(loaded.instance, about.property)
+
+
 def _correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
     """The design that the code is to follow, if the trace's configuration is meant to fail.
 
     There is none if that design has the counterexample too, which then shows a limit of it.
     """
-    if not accepted(loaded):
+    if _failing_instance(loaded) is None:
         return None
     trace = loaded.trace
     designs = list(loaded.model.correct_designs(loaded.instance, against.removesuffix(CORRECT)))

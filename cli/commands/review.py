@@ -9,7 +9,7 @@ from typing import Annotated, Any
 from ... import api
 from ...api.functions.review import SECONDS
 from ...api.results import Result
-from ...checkers.specs.review.result import ClaimStrength, ReviewFinding, ReviewResult
+from ...checkers.specs.review.result import ClaimStrength, FindingKind, ReviewFinding, ReviewResult
 from ...support.omissions import INTERRUPTION
 from ...traces.display.fitting import Line
 from ..terminal import options
@@ -74,7 +74,7 @@ def _details(result: ReviewResult) -> Iterator[Line]:
         else:
             every = verbose or kind.is_empty
             yield from _listed([_told(finding) for finding in findings], every=every)
-        yield f"  → {kind.advice}"
+        yield f"  → {result.advice(kind)}"
     if verbose and result.claims(ClaimStrength.TESTED):
         yield heading("Claims that can fail")
         tested = [
@@ -95,7 +95,8 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     if result.unfinished:
         yield heading("Not finished")
         yield from _listed(list(result.unfinished), every=verbose)
-        yield "  → Raise --time-limit, or choose an --instance."
+        if FindingKind.VIOLATED not in result.by_kind:  # More time would not get past that.
+            yield "  → Raise --time-limit, or choose an --instance."
 
 
 def _told(finding: ReviewFinding) -> str:

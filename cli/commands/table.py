@@ -7,6 +7,7 @@ import gc
 import importlib
 import io
 import itertools
+import sys
 from pathlib import Path
 from typing import Annotated, Any, NamedTuple
 
@@ -20,6 +21,7 @@ from ..terminal.observer import say
 from ..terminal.options import with_detail, with_plain_conversion
 from ..terminal.outputs import with_spec_errors
 from ..terminal.status import outcome, prepare_process, quit_with
+from ..terminal.tlc_options import tlc_advice
 from ..watch_mode.option import with_watch
 
 
@@ -209,7 +211,7 @@ def run() -> None:
         except _MISUSE as error:  # it quotes user input, which `say` escapes
             told = io.StringIO()
             error.show(told)
-            say(told.getvalue())
+            say(told.getvalue() + "\n".join(tlc_advice(sys.argv)))
             return Status.USAGE
         if status:
             raise KeyboardInterrupt  # all that Typer returns a status for

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from ...language.values.core import Value
+from ...language.values.tla import TlaVariable
 from ...support.omissions import Omission, OmissionKind
 from ...traces.differences import (
     FieldDiff,
@@ -68,15 +69,14 @@ class ComparedVariableCounts:
         for name, seen in looked_at.items():
             self.effects[name] = seen or self.effects.get(name, False)
 
-    def differences(
-        self, expected: Named, shown: Named, *, untyped: bool = False
-    ) -> tuple[FieldDiff, ...]:
-        """As `state_differences`, and takes note. In an `untyped` spec, True is not 1."""
+    def differences(self, expected: Named, shown: Named) -> tuple[FieldDiff, ...]:
+        """As `state_differences`, and takes note."""
         found: list[FieldDiff] = []
         for name, value in expected.items():
             theirs = shown.get(name, IGNORE)
             if theirs is IGNORE:
                 continue
+            untyped = type(name) is TlaVariable
             if value is theirs or (not untyped and is_same(value, theirs)):
                 self.times[name] = self.times.get(name, 0) + 1
                 self.hidden[name] = _NOTHING

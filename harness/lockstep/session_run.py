@@ -17,7 +17,7 @@ from ...language.declare.processes import ALL_ENDED, ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
 from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
-from ...language.semantics import Semantics, is_untyped
+from ...language.semantics import Semantics
 from ...language.values.labels import Label
 from ...support.errors import UsageError
 from ...support.limits import Deadline
@@ -681,7 +681,7 @@ class SessionRun:
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises ReplayStopped on a difference or on extra effects."""
-        found = self.compared.differences(expected, shown, untyped=is_untyped(self._semantics))
+        found = self.compared.differences(expected, shown)
         if found:
             _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
         if effects:

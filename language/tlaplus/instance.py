@@ -231,14 +231,16 @@ def _outline(semantics: ModuleSemantics) -> SpecOutline:
     specification = semantics.specification
     form = semantics.form
     variables = (
-        nodes.Variable(variable.name, OBJECT, UNSEEN, span=variable.span)
-        for variable in specification.module.variables
+        nodes.Variable(name, OBJECT, UNSEEN, span=variable.span)
+        for name, variable in zip(form.variables, specification.module.variables, strict=True)
     )
     actions = (
         nodes.Action(
             name=action.name,
             kind=form.kinds.get(action.name, Kind.INTERNAL),
-            parameters=tuple(nodes.Parameter(name, OBJECT) for name in action.parameters),
+            parameters=tuple(
+                nodes.Parameter(name, OBJECT) for name in form.parameters[action.name]
+            ),
             body=(),
             span=action.span,
         )

@@ -30,7 +30,7 @@ class ObservableModule(ModuleSemantics):
     ) -> None:
         super().__init__(specification, evaluator, kinds)
         self._uses = UseTable()
-        self.variables = tuple(variable.name for variable in specification.module.variables)
+        self.variables: tuple[str, ...] = self.form.variables
         self.actions = {name: kinds.get(name, Kind.INTERNAL) for name in self._actions}
         self.safety = {x.name: x.kind for x in specification.claims if x.kind in SAFETY}
         self.node_sets = self.form.nodes

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from functools import cached_property, lru_cache
@@ -13,15 +13,23 @@ from ...support.omissions import SourceLine
 from ..base.kinds import Kind, NodeSort, TrapKind
 from ..values.core import Node
 from ..values.labels import Label, Trap
-from ..values.tla import ModelNode, TlaSequence, TlaSet, TlaString, TlaValues, tla_function
+from ..values.tla import (
+    ModelNode,
+    TlaSequence,
+    TlaSet,
+    TlaString,
+    TlaValues,
+    TlaVariable,
+    tla_function,
+)
 from ..values.tuples import Row, field_names, has_fields, is_row
 from ..values.universe import Universe
 from .core.specification import Action, Specification
 from .core.values import FALSE, TRUE, Boolean, ModelValue, State, Value, function_of
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .node_parameters import MOST_NODES, marked_parameters
 
-_MOST_NODES = 1000
 _REMEMBERED_VALUES = 1 << 16
 
 
@@ -53,12 +61,14 @@ class PublicForm:
         self._module = specification.module
         self._evaluator = evaluator
         self.kinds = kinds or {}
+        self.variables = tuple(TlaVariable(variable.name) for variable in self._module.variables)
+        self.parameters = marked_parameters(specification, evaluator, self.kinds)
         self.value = lru_cache(_REMEMBERED_VALUES)(self._converted)
 
     @cached_property
     def nodes(self) -> dict[str, tuple[Node, ...]]:
         """The constants that are sets of model values. A value belongs to the largest with it."""
-        sets = dict(self._sets_of_model_values())
+        sets = self._sets_of(ModelValue)
         found: dict[str, tuple[Node, ...]] = {}
         taken: set[ModelValue] = set()
         for name in sorted(sets, key=lambda name: -len(sets[name])):
@@ -68,16 +78,23 @@ class PublicForm:
             found[name] = tuple(ModelNode(value.name, sort, at) for at, value in enumerate(members))
         return {name: found[name] for name in sets if found[name]}
 
-    def _sets_of_model_values(self) -> Iterator[tuple[str, frozenset[ModelValue]]]:
+    def _sets_of(self, kind: type) -> dict[str, frozenset[Value]]:
+        sets = self._constant_sets.items()
+        return {name: members for name, members in sets if set(map(type, members)) <= {kind}}
+
+    @cached_property
+    def _constant_sets(self) -> dict[str, frozenset[Value]]:
+        found = {}
         for name, definition in self._module.constants.items():
             if definition.parameters:
                 continue
             try:
-                value = self._evaluator.constant(definition.body, limit=_MOST_NODES)
+                value = self._evaluator.constant(definition.body, limit=MOST_NODES)
             except EvaluationError:  # It may be infinite, and need never be evaluated.
                 continue
-            if type(value) is frozenset and all(type(member) is ModelValue for member in value):
-                yield name, value
+            if type(value) is frozenset:
+                found[name] = value
+        return found
 
     @cached_property
     def _members(self) -> dict[str, Node]:
@@ -91,7 +108,14 @@ class PublicForm:
     @property
     def universe(self) -> Universe:
         """The nodes that traces may name."""
-        return Universe({}, {}, self.nodes, of_tla=True)
+        return Universe(
+            {},
+            {},
+            self.nodes,
+            of_tla=True,
+            string_sets=tuple(self._sets_of(str).values()),
+            words=self._module.order.names,
+        )
 
     def _converted(self, value: Value) -> Any:
         kind = type(value)
@@ -122,7 +146,8 @@ class PublicForm:
 
     def label(self, action: Action, arguments: Iterable[Value]) -> Label:
         """The label of a step. One that fails may lack its arguments."""
-        parameters = TlaValues(zip(action.parameters, map(self.value, arguments), strict=False))
+        names = self.parameters[action.name]
+        parameters = TlaValues(zip(names, map(self.value, arguments), strict=False))
         kind = self.kinds.get(action.name, Kind.INTERNAL)
         place = SourceLine(action.span.file, action.span.line)
         return Label(action.name, kind, parameters, place=place)

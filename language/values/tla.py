@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
-from typing import Any
+from typing import Any, Self
 
 from ..base.kinds import NodeSort
 from .core import FrozenMap, Node, Text, Value, order_key
@@ -113,6 +113,29 @@ class TlaValues(tuple[Any, ...]):
     """A state, or the parameters of a label. The class says how a `bool` in it is written."""
 
     __slots__ = ()
+
+
+class TlaVariable(str):
+    """The name of a module's variable. Wherever states are compared, True is not 1 under it."""
+
+    __slots__ = ()
+
+
+class NodeParameter(str):
+    """The name of an action's parameter in which some strings or numbers are `nodes`."""
+
+    nodes: frozenset[Value]
+
+    def __new__(cls, name: str, nodes: frozenset[Value] = frozenset()) -> Self:
+        """A name with its nodes."""
+        parameter = super().__new__(cls, name)
+        parameter.nodes = nodes
+        return parameter
+
+
+def nodes_of(parameter: str) -> frozenset[Value]:
+    """The strings and numbers that are nodes if a parameter has them."""
+    return parameter.nodes if isinstance(parameter, NodeParameter) else frozenset()
 
 
 class WrittenBoolean(Enum):

@@ -28,6 +28,9 @@ class Universe:
     key_orders: dict[str, list[Value]] = dataclasses.field(default_factory=dict, compare=False)
     of_python: bool = False  # of a spec that runs under CPython
     of_tla: bool = False  # of a module, whose values are those of tla.py
+    # A module's constants that are sets of strings, and all names and strings in its text.
+    string_sets: tuple[frozenset[str], ...] = dataclasses.field(default=(), compare=False)
+    words: tuple[str, ...] = dataclasses.field(default=(), compare=False, repr=False)
 
     def maker(self, record: str) -> Callable[..., Value]:
         """The function that makes a record of the values of its fields."""

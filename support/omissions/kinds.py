@@ -352,7 +352,7 @@ class OmissionKind(BaseKind):
     FULL = (
         _DOUBT,
         "the code turns away {}, as if it were full",
-        "if that is intended, give the spec this capacity, or exclude that size with `at_most=`",
+        "if that is intended, give the spec this capacity, or exclude that size with an assumption",
     )
     NO_LOSS = _LIMIT, "runs with lost messages: {}", "let the adapter take and show a loss"
     TOO_LARGE = _LIMIT, "runs with {}", "declare tighter sizes"
@@ -360,7 +360,7 @@ class OmissionKind(BaseKind):
     LARGER_SPEC_FAILS = (
         _DOUBT,
         "the spec itself fails in a larger instance: {}",
-        "mend the spec, or exclude that size with `@assume` or `at_most=`",
+        "mend the spec, or exclude that size with an assumption",
     )
 
     # Of logs and histories

@@ -8,7 +8,14 @@ from dataclasses import replace
 
 from ...language.values.core import Node, Value
 from ...language.values.labels import Label
-from ...language.values.tla import TlaFunction, TlaSequence, TlaValues, entries_of
+from ...language.values.tla import (
+    TlaFunction,
+    TlaRecord,
+    TlaSequence,
+    TlaValues,
+    entries_of,
+    nodes_of,
+)
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show
 from ..trace import Trace
 from .edits import state_edits
@@ -29,6 +36,22 @@ def with_named_nodes(trace: Trace, labels: Sequence[Label]) -> list[Label]:
     if not nodes.are_present():
         return list(labels)
     return [nodes.named(number, label) for number, label in enumerate(labels, start=1)]
+
+
+def plain_node(label: Label) -> Value | None:
+    """The string or number that takes a step of a module, if its node is one of these."""
+    nodes = {
+        name: value
+        for name, value in label.parameters
+        if nodes_of(name) and value in nodes_of(name)
+    }
+    if label.kind in OF_MESSAGES:
+        message = message_of(label)
+        ends = {**nodes, **message} if isinstance(message, TlaRecord) else nodes
+        receiver = next((ends[name] for name in RECEIVERS if name in ends), None)
+        if isinstance(receiver, int | str):
+            return receiver
+    return next(iter(nodes.values()), None)
 
 
 class _NumberedNodes:
@@ -108,8 +131,10 @@ class _NumberedNodes:
             return None
         if number in self._senders:
             return f"{self._noun} {self._senders[number]}"
-        if label.action in self._keyed and label.parameters and label.kind not in OF_MESSAGES:
+        key = plain_node(label)
+        if key is None and label.action in self._keyed and label.parameters:
             _, key = label.parameters[0]
+        if key is not None and label.kind not in OF_MESSAGES:
             return f"{self._noun} {key}" if type(key) is int else show(key)
         for name, value in ints.items():
             noun = _NODE.fullmatch(name)

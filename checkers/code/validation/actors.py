@@ -8,36 +8,46 @@ from dataclasses import dataclass
 from ....language.instance import Instance
 from ....language.values.core import Node, Value
 from ....language.values.labels import Trap
-from ....language.values.tla import TlaSequence
+from ....language.values.tla import TlaSequence, nodes_of
 from ....support.suggestions import suggestion
 from ....traces.display.glossary import RECEIVERS
 from ....traces.formatting import record_fields
-from ....traces.plain_values import as_mapping
+from ....traces.plain_values import as_mapping, plain
 from ....traces.trace import TraceError
 from .untyped import keys_named
-
-_RECEIVERS = (*RECEIVERS, "mdest")
 
 
 @dataclass(frozen=True)
 class Actor:
-    """The node of an event at the place `where`, and the `peers` that could stand in its place."""
+    """The node of an event at the place `where`, and the `peers` that could stand in its place.
+
+    `plain_nodes` are all strings and numbers that are known to be nodes.
+    """
 
     name: str
     peers: frozenset[Value]
     where: str
+    plain_nodes: frozenset[Value]
 
-    def takes(self, arguments: Iterable[tuple[Value, bool]]) -> bool:
+    def takes(self, arguments: Iterable[tuple[str, Value, bool]]) -> bool:
         """True if the first peer among a step's arguments is this node. Raises TraceError.
 
-        Each argument comes with True if it is logged. A message stands for its receiver.
+        Each argument comes with its parameter, and with True if it is logged. A message stands for
+        its receiver.
         """
-        for position, (argument, is_logged) in enumerate(arguments):
+        arguments = list(arguments)
+        has_node_parameter = any(nodes_of(parameter) for parameter, _, _ in arguments)
+        for position, (parameter, argument, is_logged) in enumerate(arguments):
             node = _receiver(argument)
-            if node in self.peers and not (position and isinstance(node, int)):
+            known = nodes_of(parameter) if node is argument else self.plain_nodes
+            if isinstance(node, int) and node not in known and (position or has_node_parameter):
+                continue
+            if node in self.peers:
                 return (is_logged and node is argument) or _names(self.name, [node])
-            if not (self.peers or is_logged) and isinstance(node, Node) and node.sort.size:
-                hint = suggestion(self.name, [node.name]) or f"the step has {node.name}"
+            is_node = node.sort.size if isinstance(node, Node) else node in known
+            if is_node and not (self.peers or is_logged):
+                name = str(plain(node))
+                hint = suggestion(self.name, {name, *map(str, known)}) or f"the step has {name}"
                 raise TraceError(f"{self.where}: no node {self.name!r}; {hint}")
         return True
 
@@ -53,7 +63,14 @@ class NodeDomains:
             for variable, value in values
             if isinstance(value, Mapping | TlaSequence)
         }
-        self._declared = [frozenset(nodes) for nodes in instance.universe.nodes.values()]
+        universe = instance.universe
+        ranges = {nodes_of(x.name) for action in instance.ir.actions for x in action.parameters}
+        self._plain_nodes = frozenset[Value]().union(*ranges)
+        self._declared: list[Iterable[Value]] = [
+            *universe.nodes.values(),
+            *universe.string_sets,
+            *ranges,
+        ]
         self._peers: dict[str, frozenset[Value]] = {}
 
     def actor(self, name: str, where: str) -> Actor:
@@ -61,7 +78,7 @@ class NodeDomains:
         if name not in self._peers:
             domains = (*self._declared, *self._of_variable.values())
             self._peers[name] = frozenset().union(*(x for x in domains if _names(name, x)))
-        return Actor(name, self._peers[name], where)
+        return Actor(name, self._peers[name], where, self._plain_nodes)
 
     def has_entry(self, variable: str, name: str) -> bool:
         """True if a variable has a value for a node from the start."""
@@ -74,4 +91,4 @@ def _names(name: str, nodes: Iterable[Value]) -> bool:
 
 def _receiver(argument: Value) -> Value:
     fields = argument if isinstance(argument, Mapping) else dict(record_fields(argument))
-    return next((fields[name] for name in _RECEIVERS if name in fields), argument)
+    return next((fields[name] for name in RECEIVERS if name in fields), argument)

@@ -87,7 +87,8 @@ class CandidateAction:
             return False
         if self.message is not None and not any(map(self.message.admits, binding)):
             return False
-        logged = ((value, told is not None) for value, told in pairs)
+        named = zip(self.action.parameters, pairs, strict=True)
+        logged = ((parameter.name, value, told is not None) for parameter, (value, told) in named)
         return self.actor is None or self.actor.takes(logged)
 
     @cached_property
@@ -281,6 +282,8 @@ class _EventReader:
             raise _refusal(where, error) from error
         if item is None:
             return
+        if type(item.get("node")) is int and self._instance.universe.of_tla:
+            item = {**item, "node": str(item["node"])}
         name, node = item.get("event"), item.get("node", "")
         if not isinstance(name, str):
             raise fail(f"{where}, event", "the name of an event", name)

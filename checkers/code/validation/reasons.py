@@ -10,6 +10,7 @@ from itertools import islice
 from ....language.values.core import State, Value
 from ....language.values.labels import Label, Trap
 from ....support.plurals import counted
+from ....support.suggestions import brief, suggestion
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.differences import differences
 from ....traces.formatting import show, show_briefly, step_text
@@ -25,7 +26,7 @@ from .patterns import (
 )
 from .persistent import plain
 from .search import LogMatchSearch
-from .untyped import JsonPattern
+from .untyped import JsonPattern, strings_in
 
 STATES = 8
 """Possible states that are asked for reasons, at most."""
@@ -78,7 +79,21 @@ def reasons(
     for state in states[:STATES]:
         for action, reason in _in_state(search, state, event):
             found.setdefault(action, {})[reason] = reason.distance
-    return tuple(one for each in found.values() for one in islice(_least(each), BINDINGS))
+    nearest = (reason for each in found.values() for reason in islice(_least(each), BINDINGS))
+    return (*map(EventMismatch, _misspellings(event, search.steps.universe.words)), *nearest)
+
+
+def _misspellings(event: LogEvent, words: Sequence[str]) -> Iterator[str]:
+    """Name the strings of an event that are not in the spec's text. It may still compute them."""
+    patterns: list[Pattern | None] = [told.pattern for told in event.told]
+    for candidate in event.candidates:
+        patterns += [*candidate.parameters, candidate.message]
+    items = [pattern.item for pattern in patterns if isinstance(pattern, JsonPattern)]
+    unknown = dict.fromkeys(text for text in strings_in(items) if words and text not in words)
+    for text in islice(unknown, BINDINGS):
+        in_other_case = [word for word in words if word.casefold() == text.casefold()]
+        hint = suggestion(text, in_other_case, cutoff=0) or suggestion(text, words)
+        yield f"{brief(text)!r} occurs nowhere in the spec" + (f"; {hint}" if hint else "")
 
 
 def _least(distances: dict[EventMismatch, int]) -> Iterator[EventMismatch]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -22,6 +23,8 @@ from ....traces.plain_values import (
     stands_for,
     untagged,
 )
+
+_NO_NAME = re.compile(r"any_of|includes|adds|length|last|true|false|#\w+|-?\d+")
 
 
 @dataclass(frozen=True, eq=False)
@@ -149,6 +152,17 @@ def keys_named(keys: Iterable[Value], name: Json) -> Iterator[Value]:
     for key in keys:
         if (isinstance(key, int) and name == str(key).lower()) or matches(name, key):
             yield key
+
+
+def strings_in(item: Json) -> Iterator[str]:
+    """The strings and keys of an item, without the words of patterns and those for numbers."""
+    if isinstance(item, str) and not _NO_NAME.fullmatch(item):
+        yield item
+    elif isinstance(item, dict):
+        yield from strings_in([*item, *item.values()])
+    elif isinstance(item, list):
+        for part in item:
+            yield from strings_in(part)
 
 
 def has_adds(item: Json) -> bool:

@@ -12,7 +12,14 @@ from .harmless import HarmlessFlawFinder
 from .inputs import ReviewedModel
 from .nearby import NearbyInstanceChecker
 from .random_runs import RandomRunChecker
-from .result import ClaimStrength, ClaimStrengthRating, FindingKind, ReviewFinding, ReviewResult
+from .result import (
+    ClaimStrength,
+    ClaimStrengthRating,
+    FindingKind,
+    ModuleReviewResult,
+    ReviewFinding,
+    ReviewResult,
+)
 from .session import ReviewScheduler, ReviewTask
 from .usage import UnusedSpecPartFinder
 
@@ -75,7 +82,8 @@ def review(
         *harmless.findings(),
         *usage.findings,
     ]
-    return ReviewResult(
+    result_class = ModuleReviewResult if subject.is_module else ReviewResult
+    return result_class(
         model=subject.name,
         instances=tuple(case.name for case in subject.cases),
         findings=tuple(sorted(findings, key=lambda one: list(FindingKind).index(one.kind))),

@@ -109,5 +109,6 @@ class ReviewedModel:
     """The steps of each search with random runs."""
     left_out: tuple[str, ...] = ()
     """The instances that are meant to hold but cannot be among the `cases`, with the reasons."""
+    is_module: bool = False
     translating: Callable[..., CheckResult] | None = None
     """The search of an instance that `is_translatable`, which compiles it if that pays."""

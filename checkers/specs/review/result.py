@@ -119,6 +119,13 @@ _TOLD = {
     ),
     FindingKind.ACCEPTED: ("Empty claims that the manifest accepts", "Do not rely on them there."),
 }
+_MEND_OR_ASSUME = "Mend the design. If it is not meant for these values, add an `ASSUME`."
+_ADVICE_FOR_MODULES = {
+    FindingKind.LARGER: _MEND_OR_ASSUME,
+    FindingKind.FAULT: _MEND_OR_ASSUME,
+    FindingKind.UNTESTED: "List the claim in a larger instance, or make it stronger.",
+    FindingKind.COMBINATION: "Add an instance with both, or rule them out with `ASSUME`.",
+}
 
 
 @dataclass(frozen=True)
@@ -212,6 +219,10 @@ class ReviewResult:
     interrupted: bool = False
     nearby: tuple[NearbyCheck, ...] = ()
     random_runs: tuple[RandomRunsCheck, ...] = ()
+
+    def advice(self, kind: FindingKind) -> str:
+        """The thing to do about some findings, in the language of the spec."""
+        return kind.advice
 
     @property
     def also_holding(self) -> list[str]:
@@ -319,3 +330,11 @@ class ReviewResult:
         claims = counted(len(self.ratings), "claim")
         listed = f"{claims} in {counted(len(self.instances), 'instance')}"
         return f"{listed}: {told}" if told else listed
+
+
+class ModuleReviewResult(ReviewResult):
+    """The review of a spec that has neither decorators nor flaws."""
+
+    def advice(self, kind: FindingKind) -> str:
+        """See `ReviewResult`."""
+        return _ADVICE_FOR_MODULES.get(kind, kind.advice)

@@ -18,6 +18,7 @@ from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....traces.display.events import SYSTEM, infer_event
+from .....traces.display.numbered import plain_node
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
@@ -213,9 +214,16 @@ class LabelFollower:
         return [self.lane(later if at else start, labels) for at, labels in enumerate(case.lanes)]
 
 
-@lru_cache(1 << 12)
 def client(label: Label) -> str:
     """The node that takes a step. A step without one can overlap with any other."""
+    node = plain_node(
+        label
+    )  # It is not cached, since equal labels of two modules may differ in it.
+    return _inferred_client(label) if node is None else show(node)
+
+
+@lru_cache(1 << 12)
+def _inferred_client(label: Label) -> str:
     parameters = dict(label.parameters)
     if "self" in parameters:  # a process of PlusCal, which may be a number or a string
         return show(parameters["self"])

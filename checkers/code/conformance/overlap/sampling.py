@@ -21,6 +21,7 @@ from .....harness.lockstep.torn_steps import holds_message
 from .....language.ir.nodes import Kind
 from .....language.values.core import Node, Value
 from .....language.values.labels import Label
+from .....language.values.tla import nodes_of, tla_text
 from .....traces.display.events import SYSTEM, message_of
 from .....traces.formatting import show
 from .cases import Lanes, OverlapCase, client
@@ -349,7 +350,9 @@ class OverlapSampler:
         """True if a node is of the same sort as the one that crashes."""
         nodes = self._states.instance.universe.nodes
         sorts = (value.sort for _, value in crash.parameters if isinstance(value, Node))
-        return any(node == show(peer) for sort in sorts for peer in nodes.get(sort.name, ()))
+        peers = [show(peer) for sort in sorts for peer in nodes.get(sort.name, ())]
+        peers += [tla_text(peer) for name, _ in crash.parameters for peer in nodes_of(name)]
+        return node in peers
 
     def crashes_in_overlaps(self, most: int) -> list[OverlapCase]:
         """Cases of a step, a second that it enables or changes, and a crash within the first."""

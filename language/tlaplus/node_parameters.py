@@ -1,0 +1,113 @@
+"""Finds the parameters of actions whose strings or numbers are nodes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from ..base.kinds import Kind
+from ..values.tla import NodeParameter
+from .core import terms
+from .core.specification import Action, Specification
+from .core.structure import digest_of
+from .core.uses import Uses, UseTable
+from .core.values import Value
+from .evaluation.errors import EvaluationError
+from .evaluation.evaluator import Evaluator
+
+MOST_NODES = 1000
+
+_NODE_SET = re.compile(
+    r"(node|server|replica|peer|host|proc|process|thread|worker|client|participant|acceptor"
+    r"|proposer)(e?s|_?ids?|_?set)?$",
+    re.IGNORECASE,
+)
+
+
+class _Range(NamedTuple):
+    """The constant set from which a parameter of an action is taken."""
+
+    action: str
+    parameter: str
+    domain: terms.Term
+
+
+def marked_parameters(
+    specification: Specification, evaluator: Evaluator, kinds: Mapping[str, Kind]
+) -> dict[str, tuple[str, ...]]:
+    """The names of each action's parameters, with a `NodeParameter` where that applies.
+
+    Equal values prove nothing, since amounts may be `1..2` as nodes are. So sets are compared by
+    how they are written.
+    """
+    module = specification.module
+    uses = UseTable()
+    ranges = [
+        found
+        for action in specification.actions
+        for found in _ranges(action, action.body, {})
+        if uses.of(found.domain) == Uses()
+    ]
+    named = [*module.constants.values(), *module.definitions.values()]
+    keys = {found: digest_of(found.domain, named) for found in ranges}
+    crashing = [
+        (action.name, action.parameters[0])
+        for action in specification.actions
+        if action.parameters and kinds.get(action.name) is Kind.CRASH
+    ]
+    node_sets = {
+        keys[found]: _plain_members(found.domain, evaluator)
+        for found in ranges
+        if _names_nodes(found) or (found.action, found.parameter) in crashing
+    }
+
+    def marked(action: str, parameter: str) -> str:
+        namesakes = [found for found in ranges if found.parameter == parameter]
+        # A parameter that is taken from a variable counts as its namesakes do.
+        own = [found for found in namesakes if found.action == action] or namesakes
+        nodes = frozenset[Value]().union(*(node_sets.get(keys[found], ()) for found in own))
+        return NodeParameter(parameter, nodes) if nodes else parameter
+
+    return {
+        action.name: tuple(marked(action.name, name) for name in action.parameters)
+        for action in specification.actions
+    }
+
+
+def _ranges(
+    action: Action, term: terms.Term, domains: Mapping[terms.Name, terms.Term]
+) -> Iterator[_Range]:
+    if isinstance(term, terms.Labelled):
+        for parameter, argument in zip(action.parameters, term.arguments, strict=False):
+            if isinstance(argument, terms.Reference) and argument.name in domains:
+                yield _Range(action.name, parameter, _superset(domains[argument.name]))
+        return
+    for bound in term.bounds if isinstance(term, terms.Binding) else ():
+        if bound.domain is not None and not bound.is_tuple:
+            domains = {**domains, bound.names[0]: bound.domain}
+    for part in terms.subterms(term):
+        yield from _ranges(action, part, domains)
+
+
+def _superset(domain: terms.Term) -> terms.Term:
+    match domain:
+        case terms.Builtin("\\", (whole, _)):
+            return _superset(whole)
+        case terms.Binding(terms.Binder.FILTER, (bound,)) if bound.domain is not None:
+            return _superset(bound.domain)
+    return domain
+
+
+def _names_nodes(found: _Range) -> bool:
+    if isinstance(found.domain, terms.Call) and _NODE_SET.search(found.domain.definition.name):
+        return True
+    return found.parameter == "self"
+
+
+def _plain_members(domain: terms.Term, evaluator: Evaluator) -> list[Value]:
+    try:
+        members = evaluator.constant(domain, limit=MOST_NODES)
+    except EvaluationError:  # The search reports it, if a step needs the set.
+        return []
+    return [x for x in members if type(x) in (str, int)] if type(members) is frozenset else []

@@ -1,0 +1,67 @@
+"""The ways in which a user of TLC names a configuration, and the advice that they get."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate import api
+from quorate.api.catalog.registry import find
+from quorate.api.judging.implied import reported_manifest
+from quorate.checkers.specs.review.result import FindingKind
+from quorate.tests.checkers.code.tlaplus.project import change
+from quorate.tests.cli.conftest import run_program
+
+pytestmark = pytest.mark.usefixtures("project")
+
+
+@pytest.mark.parametrize(
+    ("words", "advice"),
+    [
+        ("Fence", "write Fence.tla"),
+        ("Fence.tla Careless.cfg", "write --cfg Careless.cfg"),
+        ("Fence.tla -config Careless.cfg", "write --cfg"),
+        ("Fence.tla --property Freed", "under INVARIANT or PROPERTY"),
+    ],
+)
+def test_a_habit_gets_the_spelling_that_works(words, advice, capsys):
+    assert run_program("check", *words.split()) == 2
+    assert advice in capsys.readouterr().err
+
+
+def test_the_fixtures_take_a_configuration(check_spec, check_code):
+    module = str(Path("Fence.tla").resolve())
+    check_spec(module, cfg="Fence.cfg")
+    check_spec(module, cfg="Careless.cfg", violates="NoTheft")
+    with pytest.raises(pytest.fail.Exception, match="Acquire"):
+        check_code(module, cfg="Careless.cfg", parameters={"MaxToken": 2}, stages=["transitions"])
+
+
+@pytest.mark.parametrize(
+    ("cfg", "names"), [("Fence", ["small"]), ("Careless", ["careless", "small"])]
+)
+def test_the_report_of_a_configuration_has_its_code(cfg, names):
+    manifest = reported_manifest(find(f"Fence.tla:{cfg}.cfg"), ())
+    assert [entry.name for entry in manifest.instances] == names
+    assert [code.instance for code in manifest.implementations] == ["small"]
+
+
+def test_a_mistake_is_known_by_its_constants(quorate):
+    change("Careless.cfg", "x, y, z", "c1, c2")
+    assert quorate("check", "Fence.tla:Fence.cfg", "--set", "Careless=TRUE").status == 1
+    assert "does not have this mistake" in quorate("replay", "quorate-traces", "--fixed").out
+
+
+@pytest.mark.parametrize(
+    ("part", "meant"),
+    [('"parameters": {"c": "C1"}', "c1"), ('"global": {"grants": [{"tokn": 1}]}', "token")],
+)
+def test_a_misspelt_string_in_a_log_is_named(quorate, part, meant):
+    Path("log").write_text(f'{{"event": "Acquire", {part}}}', encoding="utf-8")
+    ran = quorate("validate", "log", "--model", "Fence.tla")
+    assert ran.status == 1
+    assert f"occurs nowhere in the spec; did you mean '{meant}'?" in ran.out
+
+
+def test_the_advice_of_a_review_has_no_decorator():
+    review = api.review("Fence.tla", time_limit=0.01).evidence
+    assert not [kind for kind in FindingKind if "@" in review.advice(kind)]
