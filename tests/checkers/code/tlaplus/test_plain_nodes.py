@@ -36,14 +36,21 @@ model = {name = "till", spec = "Till.tla", title = "A till"}
 Hear = "deliver"
 Fail = "crash"
 """
-ADAPTER = """
+CODE = """
 import asyncio
+
+class Till:
+    async def work(self):
+        await asyncio.sleep(0)
+"""
+ADAPTER = """
+from till_code import Till
 from quorate.harness import Control, StepRefused
 
 class Adapter:
     control = Control.SCHEDULED
     def start(self, parameters, flaws): return Adapter()
-    def begin(self, initial): self.paid, self.busy = 0, []
+    def begin(self, initial): self.paid, self.busy, self.till = 0, [], Till()
     def project(self): return dict(paid=self.paid)
     def close(self): pass
 
@@ -54,14 +61,16 @@ class Adapter:
                 self.slip("forbidden")
                 raise StepRefused("paid")
             self.paid = given["amount"]
-        if label.action in ("Pay", "Look"):
+        elif label.action == "Look":
             if self.busy:
                 self.slip("own" if given["s"] in self.busy else "overlap")
             self.busy.append(given["s"])
-            await asyncio.sleep(0)
+            await self.till.work()
             self.busy.remove(given["s"])
-        elif label.action == "Fail" and self.busy:
-            self.slip("crash")
+        elif label.action == "Fail":
+            self.till = Till()
+            if self.busy:
+                self.slip("crash")
             self.busy.clear()
 
     def slip(self, when):
@@ -77,6 +86,7 @@ def till(quorate):
         "Till.cfg": 'INIT Init NEXT Next CONSTANT Shops = {"east", "west"}',
         "manifest.toml": MANIFEST,
         "till_adapter.py": ADAPTER,
+        "till_code.py": CODE,
     }
     for name, text in files.items():
         Path(name).write_text(text, encoding="utf-8")
