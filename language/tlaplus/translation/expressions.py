@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import TypeVar
 
@@ -19,7 +19,16 @@ from .building.context import Context, identity
 from .building.symbolic import Generated, Known, Space, Symbolic, Tabulated
 from .constants import SPACES, Constants, is_space
 from .inference.shapes import BOOLEANS, Extent, Kind, kinds_of, sets_of
-from .inlining import Environment, Thunk, expanded, is_recursion, level_of, measure, resolved
+from .inlining import (
+    Environment,
+    Thunk,
+    components,
+    expanded,
+    is_recursion,
+    level_of,
+    measure,
+    resolved,
+)
 from .operations import functions, ordering, sequences, sets, spaces
 from .operations.equality import compared, equal
 from .operations.primitives import OF_STRINGS, TESTS, VALUES
@@ -247,7 +256,16 @@ class ExpressionTranslator(ABC):
                 return self.enabled(action, environment)
             case "Assert", (condition, _):
                 code.check(truth(condition))
+            case "PrintT", (output,):
+                self._check_output(output, environment)
         return YES
+
+    def _check_output(self, term: Term, environment: Environment) -> None:
+        """Look for errors in what is printed. It never keeps a module from being compiled."""
+        for part in components(term, environment):
+            with suppress(NotTranslatable):
+                block, _ = self.code.nested(partial(self.value, part.term, part.environment))
+                loops.emit_loop(self.code, loops.checks_in(block.statements))
 
     def _builtin(self, term: terms.Builtin, environment: Environment) -> Symbolic:
         code = self.code
@@ -259,7 +277,8 @@ class ExpressionTranslator(ABC):
                 return self.primed(inner, environment)
             case r"\cdot", _:
                 raise NotTranslatable("the composition of actions is not compiled")
-            case "Print", (_, result):
+            case "Print", (output, result):
+                self._check_output(output, environment)
                 return value(result)
             case "apply", (function, argument) if rule := self._rule(function, environment):
                 return self._by_rule(rule, value(argument))

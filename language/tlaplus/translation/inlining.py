@@ -66,6 +66,15 @@ def resolved(term: Term, environment: Environment) -> Thunk:
     return thunk
 
 
+def components(term: Term, environment: Environment) -> list[Thunk]:
+    """The items of a tuple and of the tuples within it, or else the term itself."""
+    whole = resolved(term, environment)
+    if isinstance(whole.term, terms.Builtin) and whole.term.name == "tuple":
+        items = whole.term.arguments
+        return [part for item in items for part in components(item, whole.environment)]
+    return [whole]
+
+
 def is_recursion(term: Term) -> bool:
     """True for a call of a recursive operator."""
     return isinstance(term, terms.Call) and term.definition.is_recursive and bool(term.arguments)

@@ -23,7 +23,7 @@ from .building.context import Context
 from .building.symbolic import Known, Symbolic
 from .constants import Constants
 from .expressions import ExpressionTranslator
-from .inlining import Environment, Thunk, expanded, level_of, resolved
+from .inlining import Environment, Thunk, components, expanded, level_of, resolved
 from .operations import sets, spaces
 from .operations.equality import equal
 
@@ -214,12 +214,3 @@ def _in_turn(parts: Sequence[Callable[[Rest], None]], rest: Rest) -> None:
         parts[0](lambda: _in_turn(parts[1:], rest))
     else:
         rest()
-
-
-def components(term: Term, environment: Environment) -> list[Thunk]:
-    """The items of a tuple and of the tuples within it, or else the term itself."""
-    whole = resolved(term, environment)
-    if isinstance(whole.term, terms.Builtin) and whole.term.name == "tuple":
-        items = whole.term.arguments
-        return [part for item in items for part in components(item, whole.environment)]
-    return [whole]

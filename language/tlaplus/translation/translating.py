@@ -35,11 +35,11 @@ from .inference import encoding, shapes
 from .inference.encoding import sort_of, type_of
 from .inference.lattice import ValueShapes, join, widened
 from .inference.shapes import BOOLEANS, BY_NAME, NOTHING, Nodes, Shape, admits, integers
-from .inlining import Environment, Thunk
+from .inlining import Environment, Thunk, components
 from .operations.conversion import Converter
 from .operations.functions import applied
 from .operations.stores import Place, store_all
-from .steps import Frame, StepTranslator, components
+from .steps import Frame, StepTranslator
 
 T = TypeVar("T")
 

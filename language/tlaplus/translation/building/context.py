@@ -7,7 +7,7 @@ from collections.abc import Callable, Hashable, Mapping
 from functools import partial
 from typing import TypeVar
 
-from ....ir.nodes import Apply, Const, Expr, Op
+from ....ir.nodes import Apply, Bind, Choose, Const, Expr, If, Op, Require, Stmt
 from ....ir.types import BOOL, UnionType
 from ...core.order import ValueOrder
 from ...core.values import FALSE, TRUE, Value, function_of
@@ -26,8 +26,9 @@ from ..inference.shapes import (
     kind_of,
     values_in,
 )
-from .builder import YES, Arm, Builder, Undefined
-from .symbolic import Computed, Conditional, Fields, Known, Symbolic
+from . import loops
+from .builder import YES, Arm, Block, Builder, Undefined
+from .symbolic import Computed, Conditional, Fields, Known, Symbolic, blocks_of, operands_of
 
 T = TypeVar("T")
 
@@ -40,6 +41,7 @@ class Context(Builder, ABC):
         self.shapes = shapes
         self.order = order
         self.hints = hints
+        self._early_checks: dict[Symbolic, Stmt] = {}
 
     @abstractmethod
     def converted(self, value: Symbolic, shape: Shape) -> Expr:
@@ -87,7 +89,41 @@ class Context(Builder, ABC):
     def held(self, value: Symbolic, shape: Shape) -> Expr:
         """A converted value that is cheap to repeat."""
         key = "held", identity(value), id(type_of(shape))
+        self.will_build(value, self.block)
         return self.once(key, lambda: self.kept(self.converted(value, shape)))
+
+    # Errors in lazy values
+
+    def check_early(self, value: Symbolic, write: Callable[[], object]) -> None:
+        """Run the checks of a lazy value here: its errors count even if it is never used."""
+
+        def run() -> Expr:
+            loops.repeat(self, write)
+            return YES
+
+        checks = self.enclosed(run)
+        if checks is not YES:
+            statement = self._early_checks[value] = Bind(self.local(BOOL).name, BOOL, checks)
+            self.emit(statement)
+
+    def will_build(self, value: Symbolic, block: Block) -> None:
+        """Drop the early checks that building a value at the end of a block will surely repeat."""
+        for operand in operands_of(value):
+            self.will_build(operand, block)
+        if value not in self._early_checks:
+            return
+        for at, statement in reversed(list(enumerate(block.statements))):
+            if isinstance(statement, Choose | Require):
+                return
+            if statement is self._early_checks[value]:
+                del block.statements[at]
+                for inner, result in blocks_of(value):
+                    self.will_build(result, inner)
+
+    def _check_arms(self, value: Conditional) -> None:
+        for arm in value.arms:
+            if checks := loops.checks_in(arm.block.statements):
+                self.emit(If(arm.condition, tuple(checks)))
 
     # Branches
 
@@ -106,7 +142,10 @@ class Context(Builder, ABC):
         value = Conditional(join_all(arm.result.shape for arm in arms), arms)
         # A test of a message's tag then becomes a test of its variant.
         is_tag = are_plain and isinstance(value.shape, Atoms)
-        return self.built(value) if is_scalar(value.shape) and not is_tag else value
+        if is_scalar(value.shape) and not is_tag:
+            return self.built(value)
+        self.check_early(value, partial(self._check_arms, value))
+        return value
 
     def cases(self, value: Symbolic, write: Callable[[Symbolic], T]) -> list[Arm[T]]:
         """Write code for each arm of a conditional, or each variant of a union."""

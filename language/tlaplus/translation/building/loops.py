@@ -15,9 +15,11 @@ from ....ir import nodes, types
 from ....ir.nodes import Binder, Choose, Comprehension, Expr, Fold, Op, Require, Stmt
 from ....ir.signatures import max_size
 from ....ir.types import BOOL, Type
-from ....ir.walk import locals_bound, locals_read, mapped, statements_of
+from ....ir.walk import find, locals_bound, locals_read, mapped, statements_of
 from ..inference.encoding import shared
 from .builder import NO, YES, Builder, after
+
+_MOST_ROUNDS = 1 << 16  # of a comprehension that needs room for the result of each
 
 
 def all_values(code: Builder, kind: Type) -> Expr:
@@ -75,6 +77,19 @@ def emit_loop(code: Builder, statements: Sequence[Stmt]) -> None:
     code.block.statements += body
 
 
+def checks_in(statements: Sequence[Stmt]) -> list[Stmt]:
+    """The statements that check something, with the choices, guards and locals that they need."""
+    found: list[Stmt] = []
+    needed: frozenset[str] = frozenset()
+    for statement in reversed(statements):
+        is_control = isinstance(statement, Choose | Require)
+        is_needed = found and (is_control or locals_bound(statement) & needed)
+        if is_needed or any(part.op is Op.CHECK for part in find(statement, nodes.Apply)):
+            found.insert(0, statement)
+            needed |= locals_read(statement)
+    return found
+
+
 def most_rounds(statements: Sequence[Stmt]) -> int:
     """An upper bound on the ways through some statements."""
     sources = (part.binder.source for part in statements if isinstance(part, Choose))
@@ -97,7 +112,14 @@ def collect(code: Builder, kind: Type, write: Callable[[], Expr]) -> Expr:
         emit_loop(code, block.statements)
         return code.apply(kind, Op.SET)
     roomy = with_room(kind, most_rounds(block.statements))
-    return code.coerced(_folded(code, roomy, Fold.SET, block.statements, element), kind)
+    if roomy is kind or most_rounds(block.statements) <= _MOST_ROUNDS:
+        return code.coerced(_folded(code, roomy, Fold.SET, block.statements, element), kind)
+    found = code.local(kind)
+    single = code.apply(shared(types.SetType(kind.element, 1)), Op.SET, element)
+    larger = code.apply(with_room(kind, max_size(kind) + 1), Op.UNION, found, single)
+    code.assign(found, code.apply(kind, Op.SET))
+    emit_loop(code, [*block.statements, nodes.Bind(found.name, kind, code.coerced(larger, kind))])
+    return found
 
 
 def with_room(kind: types.SetType, elements: int) -> types.SetType:

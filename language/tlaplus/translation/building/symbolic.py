@@ -6,7 +6,7 @@ membership in `[S -> T]` a loop over `S`.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
 from ....ir.nodes import Expr, Local
@@ -138,3 +138,27 @@ class Space(Symbolic):
 
     contains: Callable[[Symbolic], Expr]
     draw: Callable[[], Symbolic]
+
+
+def operands_of(value: Symbolic) -> Iterable[Symbolic]:
+    """The values that are built whenever a value is, and that none of its blocks computes."""
+    match value:
+        case Fields(_, fields):
+            return fields.values()
+        case Listed(_, elements):
+            return elements
+        case Updated(_, left, _, right) | Concatenated(_, left, right) | United(_, left, right):
+            return left, right
+        case Restricted(_, left):
+            return (left,)
+    return ()
+
+
+def blocks_of(value: Symbolic) -> Iterable[tuple[Block, Symbolic]]:
+    """The blocks that run only if a value is used, each with its result."""
+    match value:
+        case Conditional(_, arms):
+            return [(arm.block, arm.result) for arm in arms]
+        case Generated(_, block, result) | Tabulated(_, _, _, block, result):
+            return [(block, result)]
+    return ()

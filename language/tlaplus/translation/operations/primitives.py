@@ -36,6 +36,7 @@ def _tuple(code: Context, *items: Symbolic) -> Symbolic:
 def _union(code: Context, family: Symbolic) -> Symbolic:
     if isinstance(family, Listed):
         return reduce(partial(sets.united, code), (code.known(frozenset()), *family.elements))
+    code.will_build(family, code.block)
     members = sets.generated(code, lambda: sets.any_element(code, sets.any_element(code, family)))
     return code.built(members)
 

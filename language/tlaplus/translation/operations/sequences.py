@@ -190,7 +190,17 @@ def tabulated(code: Context, members: Symbolic, write: Callable[[Symbolic], Symb
         shape = sequences_of(result.shape, number(code, domain.high)[1])
     else:
         shape = partials_of(keys.element, result.shape, keys.size)
-    return Tabulated(shape, domain, key, block, result)
+    function = Tabulated(shape, domain, key, block, result)
+    code.check_early(function, partial(_check_results, code, function))
+    return function
+
+
+def _check_results(code: Context, function: Tabulated) -> None:
+    checks = loops.checks_in(function.block.statements)
+    if checks and not sets.is_space(function.domain):
+        key = sets.drawn(code, function.domain)
+        code.assign(function.key, code.converted(key, sets.shape_of(function.domain).element))
+        code.block.statements += checks
 
 
 def overridden(code: Context, left: Symbolic, right: Symbolic) -> Symbolic:

@@ -127,6 +127,7 @@ def generated(code: Context, write: Callable[[], Symbolic], among: Sets | None =
         return code.known(frozenset())
     size = among.size if among else Extent(0, loops.most_rounds(block.statements))
     members = Generated(sets_of(element.shape, size), block, element, distinct=among is not None)
+    code.check_early(members, partial(loops.emit_loop, code, loops.checks_in(block.statements)))
     if among is None:
         _require_comparable(code, members, members)
     return members
@@ -282,6 +283,7 @@ def size_of(code: Context, value: Symbolic) -> Symbolic:
     if isinstance(members, Known):
         return code.known(len(members.value))
     if isinstance(members, Generated) and members.distinct:
+        code.will_build(members, code.block)
         total = loops.tally(code, partial(code.include, members.block))
     elif isinstance(members, Interval | Domain | Restricted) and not is_space(members):
         total = loops.tally(code, partial(drawn, code, members))

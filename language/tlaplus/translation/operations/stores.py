@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
@@ -56,13 +56,15 @@ class Place:
         return False
 
 
-def store_all(code: Context, changes: Iterable[tuple[Place, Symbolic]]) -> None:
+def store_all(code: Context, changes: Sequence[tuple[Place, Symbolic]]) -> None:
     """Store some values at once. A variable that is read after its change is copied first."""
 
     def write() -> None:
         for place, value in changes:
             _store(code, place, value)
 
+    for _, value in changes:
+        code.will_build(value, code.block)
     statements = tuple(code.nested(write)[0].statements)
     stale = _read_after_change(statements, set())
     variables = {var.name: var for var in find(statements, nodes.Var)} if stale else {}

@@ -1,4 +1,4 @@
-"""The evaluator has TLC's values, errors, verdicts and counts on generated input."""
+"""The evaluator and compiled code have TLC's answers on generated input."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from quorate.api import check
 from quorate.benchmarks.tlaplus.agreement import Agreement, compared
 from quorate.benchmarks.tlaplus.commands import answer_of_quorate
 from quorate.tests.depth import by_depth
-from quorate.tests.language.tlaplus.generated import oracle
+from quorate.tests.language.tlaplus.generated import encodings, oracle
 from quorate.tests.language.tlaplus.generated.expressions import (
     expressions,
     module_of,
@@ -33,10 +33,20 @@ DEPARTURES = {
 }
 
 
-def assert_same_answer(source, expected, folder):
-    result = check(str(source.write(folder)), engine="python", workers=1, trace_dir=folder)
+def assert_same_answer(source, expected, folder, engine="python", **options):
+    path = source.write(folder)
+    result = check(str(path), engine=engine, workers=1, trace_dir=folder, **options)
     ours = answer_of_quorate(result.document())
     assert compared(ours, expected) is Agreement.EQUAL, (source.name, ours, expected)
+    return result.evidence.result
+
+
+def assert_same_answers_compiled(answers, folder, monkeypatch):
+    """No second opinion mends a wrong translation here, and nearly all specs have to compile."""
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    results = [assert_same_answer(*pair, folder, "explore", confirm="none") for pair in answers]
+    assert not any(r.second_opinion and r.second_opinion.difference for r in results)
+    assert [result.engine for result in results].count("explore") >= 0.8 * len(results)
 
 
 def test_all_corners_are_recorded():
@@ -55,6 +65,11 @@ def test_specs_have_the_recorded_answers(source, tmp_path):
     assert_same_answer(source, RECORDED[source], tmp_path)
 
 
+def test_compiled_specs_have_the_recorded_answers(tmp_path, monkeypatch):
+    answers = list(RECORDED.items())
+    assert_same_answers_compiled(by_depth(answers[:2], answers), tmp_path, monkeypatch)
+
+
 @needs_tlc
 @pytest.mark.parametrize("depth", by_depth([0], [0, 1, 2]))
 def test_expressions_have_the_values_of_tlc(depth, tmp_path):
@@ -68,9 +83,13 @@ def test_expressions_have_the_values_of_tlc(depth, tmp_path):
 
 @needs_tlc
 @pytest.mark.parametrize("batch", range(by_depth(1, 4)))
-def test_specs_have_the_answers_of_tlc(batch, tmp_path):
+def test_specs_have_the_answers_of_tlc(batch, tmp_path, monkeypatch):
     size = 2 * len(FEATURES)
     community = batch % 2 == 1 and oracle.has_community_modules()
     sources = [spec(1000 + batch * size + at, community=community) for at in range(size)]
-    for source, expected in zip(sources, oracle.answers_by_tlc(sources), strict=True):
+    if community:
+        sources += [encodings.spec(batch * size + at) for at in range(size)]
+    answers = list(zip(sources, oracle.answers_by_tlc(sources), strict=True))
+    for source, expected in answers:
         assert_same_answer(source, expected, tmp_path)
+    assert_same_answers_compiled(answers, tmp_path, monkeypatch)

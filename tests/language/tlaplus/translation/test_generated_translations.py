@@ -3,8 +3,9 @@
 import pytest
 
 from quorate.language.base.diagnostics import SpecErrors
+from quorate.tests.checkers.specs.explorer.agreement import Agreement
 from quorate.tests.depth import by_depth, sample
-from quorate.tests.language.tlaplus.generated import specs
+from quorate.tests.language.tlaplus.generated import encodings, specs
 from quorate.tests.language.tlaplus.generated.grammar import (
     CONSTANTS,
     CONSTRUCTORS,
@@ -80,3 +81,15 @@ def test_a_spec_has_the_steps_and_claims_of_the_evaluator(tmp_path, seed):
     visited, seen = twins.walk(30)
     twins.translate(seen)
     assert list(twins.differences(visited)) == []
+
+
+LARGE_SPACE = 528  # the seed of a set of functions with millions of possible elements
+
+
+@pytest.mark.parametrize("seed", [LARGE_SPACE, *range(by_depth(3, 150))])
+def test_a_value_is_the_same_in_all_its_encodings(tmp_path, seed):
+    twins = Twins(encodings.spec(seed).write(tmp_path))
+    visited, seen = twins.walk(25)
+    ir = twins.translate(seen, depth=8).ir
+    assert list(twins.differences(visited)) == []
+    Agreement(ir).check()

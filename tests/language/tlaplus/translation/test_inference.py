@@ -101,3 +101,33 @@ def test_a_refusal_points_at_the_construct(module):
     twins = module(r"x \in 0..999 /\ y = 0", "x' = x /\\\n  y' = ToString(x)")
     with pytest.raises(SpecErrors, match=r"(?s)`ToString` is compiled only.*y' = ToString"):
         twins.translate([])
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        r"x' = (IF y > 0 THEN Tail(x) ELSE x) /\ x # <<>>",
+        r"x' = [x EXCEPT ![y] = x[2]] /\ Len(x) > 1",
+        r"x' = [i \in 1..2 |-> x[i]] /\ \E i \in 2..Len(x) : x'[i] = i",
+        r"x' = <<{x[i] : i \in 1..y}, 1>>[2]",
+        r"""x' = (y \in {y} \cup {i \in 1..2 : Assert(i # y, "red")})""",
+        r"x' = Len([i \in 1..2 |-> x[i]])",
+        r"x' = ENABLED (x' = IF y > 0 THEN Tail(x) ELSE x)",
+        r"x' = x /\ PrintT(<<ToString(1000 * y), x[y]>>)",
+        r"x' = Print(Head(x), x)",
+    ],
+)
+def test_an_error_counts_even_if_its_value_is_never_used(module, step):
+    twins = module(r"x \in {<<>>, <<1>>, <<1, 2>>} /\ y \in 0..2", rf"y' = y /\ {step}")
+    twins.translate([])
+    assert {twins.successors(s).get("Next") is ERROR for s in twins.initial} == {True, False}
+    assert list(twins.differences(twins.initial)) == []
+
+
+def test_a_value_that_is_surely_built_is_checked_once(module):
+    twins = module(
+        r"x \in {<<>>, <<1>>} /\ y = {}",
+        r"x' = x /\ y' = IF 1 \in y THEN y ELSE y \cup UNION {{x[i]} : i \in 1..2}",
+    )
+    operators = [part.op for part in find(twins.translate([]).ir, nodes.Apply)]
+    assert operators.count(nodes.Op.CHECK) == 1
