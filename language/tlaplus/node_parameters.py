@@ -15,6 +15,7 @@ from .core.uses import Uses, UseTable
 from .core.values import Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .syntax.errors import deep_stack
 
 MOST_NODES = 1000
 
@@ -33,6 +34,7 @@ class _Range(NamedTuple):
     domain: terms.Term
 
 
+@deep_stack()
 def marked_parameters(
     specification: Specification, evaluator: Evaluator, kinds: Mapping[str, Kind]
 ) -> dict[str, tuple[str, ...]]:

@@ -18,6 +18,7 @@ from .core.values import Function, ModelValue, function_of, pairs_of
 from .evaluation.evaluator import Evaluator
 from .public import exact_state, exact_value
 from .semantics import ModuleSemantics
+from .syntax.errors import deep_stack
 
 _SAMPLED_STATES = 200  # in which the arguments of actions are looked for
 
@@ -36,6 +37,7 @@ class ObservableModule(ModuleSemantics):
         self.node_sets = self.form.nodes
 
     @cached_property
+    @deep_stack()
     def roles(self) -> VariableRoles:
         """See `ObservableSemantics`."""
         claimed = frozenset[str]().union(*map(self._read_by_claim, self.safety))
@@ -51,6 +53,7 @@ class ObservableModule(ModuleSemantics):
     def _mentioned(self, term: terms.Term) -> frozenset[str]:
         return frozenset(self.variables[index] for index in self._uses.of(term).variables)
 
+    @deep_stack()
     def _read_by_claim(self, name: str) -> frozenset[str]:
         return self._mentioned(self._claims[name].predicate)
 

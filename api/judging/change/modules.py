@@ -17,6 +17,7 @@ from ....language.tlaplus.core.specification import Specification
 from ....language.tlaplus.core.structure import attached, detached, digest_of, parts_of
 from ....language.tlaplus.core.terms import Builtin, Call, Definition, Term
 from ....language.tlaplus.modules.finding import text_of
+from ....language.tlaplus.syntax.errors import deep_stack
 from ....reports.contents import OldClaimResult, PromiseChange, ReportChange
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
@@ -86,6 +87,7 @@ def _model(manifest: Manifest, instance: str | None) -> ModuleModel:
     return module_model(manifest.module, "", manifest).for_instance(instance)
 
 
+@deep_stack()
 def _reading(specification: Specification) -> _Reading:
     module = specification.module
     lines = cache(lambda file: text_of(Path(file)).split("\n"))

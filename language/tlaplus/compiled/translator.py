@@ -13,6 +13,7 @@ from ..core.specification import Specification
 from ..core.terms import Call, Definition, Term, subterms
 from ..core.values import State
 from ..semantics import ModuleSemantics
+from ..syntax.errors import deep_stack
 
 if TYPE_CHECKING:
     from ...instance import Instance
@@ -40,6 +41,7 @@ class ModuleTranslator:
         self._cache = cache
         self._specification = specification
 
+    @deep_stack()
     def expected_seconds(self) -> float:
         """See `Translator`."""
         specification = self._specification

@@ -8,8 +8,10 @@ from ..core.uses import Uses, UseTable
 from ..core.values import FALSE, TRUE, Value
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..syntax.errors import deep_stack
 
 
+@deep_stack()
 def is_switched_off(action: Term, evaluator: Evaluator) -> bool:
     """True if each way through an action meets a constant that is FALSE, or an empty one."""
     uses = UseTable()

@@ -18,6 +18,7 @@ from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..formulas.primitives import primitives_in
 from ..public import PublicForm, exact_state, exact_value
+from ..syntax.errors import deep_stack
 from .conjuncts import Descent
 from .guards import ActionWalk, Obstacle
 from .reads import places_read
@@ -42,6 +43,7 @@ class ModuleInspector:
         self._parts = PartEvaluator(evaluator, specification.module.order)
         self._walk = lru_cache(maxsize=1)(self._walked)
 
+    @deep_stack()
     def false_part(self, claim: str, states: Sequence[State]) -> FalseFormula | None:
         """See `SourceInspector`."""
         own = self._claims[claim]
@@ -98,6 +100,7 @@ class ModuleInspector:
                 value = entries_of(value)[key]
             yield ReadValue(variable, field, value, place.is_later)
 
+    @deep_stack()
     def _walked(self, action: str, state: State) -> ActionWalk:
         return ActionWalk(self._parts, self._actions[action].body, Scope(state))
 
@@ -106,6 +109,7 @@ class ModuleInspector:
         rows = self._walk(action, exact_state(state)).candidates
         return [self._form.label(self._actions[action], row) for row in rows]
 
+    @deep_stack()
     def false_guards(
         self, action: str, state: State, arguments: tuple[Value, ...] | None
     ) -> list[FalseFormula]:
@@ -142,6 +146,7 @@ class ModuleInspector:
             pass
         return None
 
+    @deep_stack()
     def printed(self, state: State, label: Label) -> str:
         """The values of the conjuncts of a step that are `Print` or `PrintT`, a line for each."""
         action = self._actions[label.action]
@@ -153,6 +158,7 @@ class ModuleInspector:
             repr(self._shown(value)) for own, value in outputs if own in (wanted, None)
         )
 
+    @deep_stack()
     def variables_read(self, claim: str) -> frozenset[str]:
         """See `SourceInspector`."""
         if claim not in self._claims:

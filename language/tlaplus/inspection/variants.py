@@ -17,6 +17,7 @@ from ..core.uses import Level, UseTable
 from ..core.values import FALSE, ModelValue, Value
 from ..formulas.primitives import refuse_effects
 from ..formulas.rewriting import copied
+from ..syntax.errors import deep_stack
 from .mistakes import Rewriter, mistakes_at, mistakes_in, written_terms
 from .premises import premise_of
 
@@ -33,10 +34,12 @@ class ModuleVariants(Generic[_Instance]):
         self._build = build
         self._uses = UseTable()
 
+    @deep_stack()
     def mistakes(self) -> list[MutantName]:
         """See `SpecVariants`."""
         return mistakes_in((action.body for action in self._own.actions), self._uses)
 
+    @deep_stack()
     def mutant(self, mistake: MutantName) -> _Instance:
         """See `SpecVariants`. Fairness is about the changed actions."""
 
@@ -54,6 +57,7 @@ class ModuleVariants(Generic[_Instance]):
             replace(formula, step=rewriter.term(formula.step)) for formula in self._own.fairness
         )
 
+    @deep_stack()
     def with_premises(self, claims: Collection[str]) -> _Instance:
         """See `SpecVariants`. A search itself says if a claim of progress is never awaited."""
         witnesses = []
@@ -63,6 +67,7 @@ class ModuleVariants(Generic[_Instance]):
                 witnesses.append(self._witness(premise_name(claim.name), copied(premise)))
         return self._with_claims(witnesses)
 
+    @deep_stack()
     def with_witness(self, name: str, condition: str) -> _Instance:
         """See `SpecVariants`. A condition with primes is about a step."""
         try:
@@ -84,6 +89,7 @@ class ModuleVariants(Generic[_Instance]):
     def _with_claims(self, claims: Iterable[Claim]) -> _Instance:
         return self._build(replace(self._own, claims=(*self._own.claims, *claims)))
 
+    @deep_stack()
     def fair_actions(self) -> frozenset[str]:
         """See `SpecVariants`."""
         terms = written_terms((formula.step for formula in self._own.fairness), self._uses)
@@ -95,6 +101,7 @@ class ModuleVariants(Generic[_Instance]):
         kept = tuple(formula for formula in self._own.fairness if formula.name not in names)
         return self._build(replace(self._own, fairness=kept))
 
+    @deep_stack()
     def with_unfair(self, actions: Collection[str]) -> _Instance:
         """See `SpecVariants`."""
         spans = {action.span for action in self._own.actions if action.name in actions}

@@ -280,3 +280,14 @@ def test_a_claim_may_have_the_name_of_the_check_for_deadlocks(check, keyword, fo
     edit("Lock.tla", "Next == ", r"Next == UNCHANGED vars \/ ")
     edit("Lock.cfg", "INVARIANT Exclusive", f"{keyword} deadlock")
     assert check().json["verdict"] == verdict
+
+
+def test_a_deep_formula_is_explained_and_changed(check):
+    deep = " + 0" * 450
+    edit("Lock.tla", "turns < Turns", f"turns{deep} < Turns")
+    edit("Lock.tla", "<= Most", f"{deep} <= Most")
+    assert check("--instance", "hasty").status == 1
+    instance = find("Lock.tla").runnable({}, ())
+    variants = instance.variants()
+    assert variants.mutant(variants.mistakes()[0]).ir.actions
+    assert instance.own_observable().roles
