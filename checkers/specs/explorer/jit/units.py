@@ -30,6 +30,7 @@ _SMALL_EDIT = 50_000  # characters that get medium code sooner than a process wo
 _MOST_PROCESSES = 4
 
 _GLOBAL = re.compile(r"@([\w.]+)")
+_DECLARED = frozenset(match[0] for match in _GLOBAL.finditer(INTRINSICS))
 _SERIAL = re.compile(rf"add i64 0, (-?\d+){SERIAL}")
 _FAMILY = re.compile(r"[._].*")
 
@@ -79,7 +80,7 @@ class _Splitter:
         def renamed(match: re.Match[str]) -> str:
             if match[1] == name:
                 return "@SELF"
-            if match[1].startswith("llvm."):
+            if match[0] in _DECLARED:
                 return match[0]
             uses.append(self._definition(match[1]))
             return uses[-1].symbol
