@@ -3,13 +3,20 @@
 from __future__ import annotations
 
 import math
+import signal
 import sys
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from enum import Enum
+from types import FrameType
 
 from .interrupts import raise_if_interrupted
+from .plurals import counted
+
+_TICK = 0.5  # seconds of CPU time; a shorter call is left to end by itself
+_interruptible_files: set[str] = set()
 
 
 class Limit(Enum):
@@ -85,3 +92,46 @@ class Deadline:
 
 
 NO_DEADLINE = Deadline()
+
+
+def allow_interruption(file: str) -> None:
+    """Declare that an exception may end a call of any function of a source file at any point."""
+    _interruptible_files.add(file)
+
+
+def _outermost_call(frame: FrameType | None) -> FrameType | None:
+    found = None
+    while frame is not None:
+        if frame.f_code.co_filename in _interruptible_files:
+            found = frame
+        frame = frame.f_back
+    return found
+
+
+@contextmanager
+def interrupting_after(seconds: float | None) -> Iterator[None]:
+    """After some seconds, raise LimitReached in any long call that allows it.
+
+    It has no effect outside the main thread, or if the profiling timer is in use already.
+    """
+    can_interrupt = _interruptible_files and threading.current_thread() is threading.main_thread()
+    if seconds is None or not can_interrupt or any(signal.getitimer(signal.ITIMER_PROF)):
+        yield
+        return
+    deadline = Deadline(seconds)
+    last_call = None
+
+    def tick(_: int, frame: FrameType | None) -> None:
+        nonlocal last_call
+        call = _outermost_call(frame) if deadline.is_over else None
+        if call is not None and call is last_call:
+            raise LimitReached(f"the limit of {counted(seconds, 'second')} was reached")
+        last_call = call
+
+    handler = signal.signal(signal.SIGPROF, tick)
+    signal.setitimer(signal.ITIMER_PROF, _TICK, _TICK)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_PROF, 0)
+        signal.signal(signal.SIGPROF, handler or signal.SIG_IGN)

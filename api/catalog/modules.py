@@ -86,7 +86,8 @@ class ModuleModel(Model):
             has_changed = any(file.stat().st_ctime_ns > self.found_at for file in files)
         except OSError:
             return None
-        return None if has_changed else (*texts, repr(self.source))
+        warnings = [warning.message for warning in self.specification.module.warnings]
+        return None if has_changed else (*texts, *warnings, repr(self.source))
 
     @cached_property
     def parameters(self) -> dict[str, Parameter]:

@@ -8,6 +8,7 @@ from typing import Literal
 
 from ...checkers.specs.second_opinion.budgets import confirm_seconds
 from ...reports.json_objects import Json
+from ...support.limits import interrupting_after
 from .. import arguments
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -94,15 +95,16 @@ def check(
     arguments.require_whole(runs=runs, seeds=seeds)
     arguments.require_seconds(time_limit=time_limit, checkpoint_every=checkpoint_every)
     named = arguments.model_of(spec, cfg)
-    model, settings = select_layer(
-        named,
-        instance,
-        arguments.assignments_of(parameters),
-        arguments.names_of("flaws", flaws),
-        arguments.names_of("properties", properties),
-        symmetry=symmetry,
-        shown=flaw_bounds,
-    )
+    with interrupting_after(time_limit):  # Reading a module evaluates its assumptions.
+        model, settings = select_layer(
+            named,
+            instance,
+            arguments.assignments_of(parameters),
+            arguments.names_of("flaws", flaws),
+            arguments.names_of("properties", properties),
+            symmetry=symmetry,
+            shown=flaw_bounds,
+        )
     if not view:
         model = model.without_view()
     settings = settings.with_partial_order(partial_order)
@@ -132,6 +134,7 @@ def check(
     require_options(engine, settings, limits, model)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
-    report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)
+    with interrupting_after(time_limit):
+        report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)
     say_unsaved(report.unsaved, folder)
     return CheckedSpec.of(check_result(report))

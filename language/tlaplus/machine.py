@@ -6,9 +6,11 @@ import contextlib
 import gc
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cache, lru_cache, partial
+from pathlib import Path
 from typing import NamedTuple, NoReturn
 
 from ...support.omissions import Omission, OmissionKind, SourceLine
+from ..base.diagnostics import Diagnostic
 from ..base.kinds import Kind, SourceSpan
 from ..machine import (
     Conventions,
@@ -23,7 +25,7 @@ from ..machine import (
 )
 from ..values.labels import Label, Trap, Trapped
 from .core.specification import Action, Claim, Fairness, Specification
-from .core.terms import Builtin, Definition, Name, Term
+from .core.terms import Definition, Name, Term
 from .core.values import State, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
@@ -109,7 +111,7 @@ class ModuleMachine:
         names = fairness.cases.names
         formula = StepFormula(
             taken=self._predicate(fairness.step, names),
-            enabled=self._predicate(Builtin("ENABLED", (fairness.step,), fairness.span), names),
+            enabled=self._predicate(fairness.enabled(), names),
             cases=fairness.cases.values,
         )
         return FairnessRule(fairness.name, fairness.is_strong, (), (), formula)
@@ -214,7 +216,8 @@ class ModuleMachine:
 
     def omissions(self) -> list[Omission]:
         """See `Machine`."""
-        return _naming(OmissionKind.UNUSED_ALIAS, self._specification.module.alias)
+        module = self._specification.module
+        return [*_naming(OmissionKind.UNUSED_ALIAS, module.alias), *map(_doubt, module.warnings)]
 
     def objection(self) -> str:
         """See `Machine`."""
@@ -223,6 +226,13 @@ class ModuleMachine:
 
 def _line_of(span: SourceSpan) -> SourceLine:
     return SourceLine(span.file, span.line)
+
+
+def _doubt(warning: Diagnostic) -> Omission:
+    assert warning.span is not None
+    place = _line_of(warning.span)
+    subject = f"{Path(place.file).name}:{place.line}: {warning.message}"
+    return OmissionKind.MODULE_WARNING.of(subject, place=place)
 
 
 def _naming(kind: OmissionKind, definition: Definition | None) -> list[Omission]:

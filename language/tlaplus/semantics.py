@@ -12,7 +12,7 @@ from ..base.kinds import Kind
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
 from .core.specification import Action, Fairness, Specification
-from .core.terms import Builtin, Name, Term
+from .core.terms import Name, Term
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .machine import ModuleMachine
@@ -57,10 +57,7 @@ class ModuleSemantics:
         self._actions = {action.name: action for action in specification.actions}
         self._claims = {claim.name: claim for claim in specification.claims}
         self._fairness = {fairness.name: fairness for fairness in specification.fairness}
-        self._enabled = {
-            fairness.name: Builtin("ENABLED", (fairness.step,), fairness.span)
-            for fairness in specification.fairness
-        }
+        self._enabled = {fairness.name: fairness.enabled() for fairness in specification.fairness}
         self._predicate = cache(evaluator.predicate)
         self._stepper = cache(evaluator.steps)
         self._steps = lru_cache(_REMEMBERED_EXPANSIONS)(self._expanded)

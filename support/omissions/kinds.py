@@ -54,6 +54,7 @@ class OmissionKind(BaseKind):
     TRUSTED_VIEW = _LIMIT, "the assumption that VIEW {} is sound", "use --no-view"
     UNUSED_ALIAS = _LIMIT, "ALIAS {}, as traces show the variables", "leave it out"
     UNCHECKED_FORMULA = _DOUBT, "formulas not checked: {}", "use a supported form, or ask TLC"
+    MODULE_WARNING = _DOUBT, "{}", "correct the module or its configuration"
     UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"
     UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"

@@ -10,7 +10,7 @@ from itertools import accumulate
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ....language.machine import Machine, PropertyRule
 from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
+from ....support.limits import Deadline, LimitReached, interrupting_after
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....support.system import peak_memory
@@ -93,14 +93,14 @@ def check(
     under_way = _CPythonModelCheck(search, meta, names, left)
     search.watch = watch
     search.on_tick = lambda: under_way.report(progress, announce)
-    with machine.entered():
+    with machine.entered(), interrupting_after(limits.seconds):
         result = under_way.result()
     if not machine.has_behaviour:
         result = dataclasses.replace(
             result,
             properties={"assumptions": PropertyVerdict.HOLDS},
             covered=_ONLY_ASSUMPTIONS,
-            omissions=(),
+            omissions=tuple(machine.omissions()),
         )
     return with_unchecked(result, machine.unchecked, properties)
 

@@ -9,11 +9,12 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from ...base.diagnostics import Code
 from ..core.specification import Specification
 from ..core.terms import Call, Definition, Term, subterms
 from ..core.values import State
 from ..semantics import ModuleSemantics
-from ..syntax.errors import deep_stack
+from ..syntax.errors import deep_stack, error
 
 if TYPE_CHECKING:
     from ...instance import Instance
@@ -70,6 +71,10 @@ class ModuleTranslator:
     def _inputs(self) -> TranslationInputs:
         from .instance import TranslationInputs
 
+        for fairness in self._specification.fairness:
+            if fairness.enabling:
+                message = "the fairness is about variables that an instance replaces"
+                raise error(Code.SUBSET, message, fairness.span)
         return TranslationInputs(self._instance, self._semantics, self._specification, self._keep)
 
     def _keep(self, compiled: CompiledModule, hints: bytes | None) -> None:

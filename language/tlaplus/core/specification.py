@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
 from .order import ValueOrder
-from .terms import Definition, Name, Term, Variable
+from .terms import Builtin, Definition, Name, Term, Variable
 from .values import ModelValue, Value
 
 
@@ -30,6 +30,8 @@ class ConfiguredModule:
     definitions: Mapping[str, Definition]
     assumptions: tuple[Term, ...]
     term_of: Callable[[str], Term]
+    own_variables: dict[SourceSpan, set[SourceSpan]] = field(default_factory=dict)
+    """For the place of an `ENABLED`, `WF` or `SF`, the substituted variables of its module."""
     warnings: tuple[Diagnostic, ...] = ()
     specification: Definition | None = None
     init: Definition | None = None
@@ -86,13 +88,21 @@ class Claim:
 
 @dataclass(frozen=True, eq=False)
 class Fairness:
-    """`WF_v(A)` or `SF_v(A)`, for each of some cases. `step` is `<<A>>_v`."""
+    """`WF_v(A)` or `SF_v(A)`, for each of some cases. `step` is `<<A>>_v`.
+
+    Under the substitutions of an instance, another action, `enabling`, says where that is enabled.
+    """
 
     name: str
     is_strong: bool
     step: Term
     span: SourceSpan
     cases: Cases = Cases()
+    enabling: Term | None = None
+
+    def enabled(self) -> Term:
+        """`ENABLED <<A>>_v`."""
+        return Builtin("ENABLED", (self.enabling or self.step,), self.span)
 
 
 @dataclass(frozen=True)

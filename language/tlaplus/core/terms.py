@@ -45,6 +45,7 @@ class Definition:
 
     `f[x \in S] == e` has no parameters, and a function as its body. `is_recursive` is True if the
     body can reach the definition. `library` names our module that has it, if one does.
+    `substitutes` is the declaration of the variable that an instance replaces with it.
     """
 
     name: str
@@ -54,6 +55,7 @@ class Definition:
     is_local: bool = False
     is_recursive: bool = False
     library: str = ""
+    substitutes: SourceSpan | None = None
 
 
 @dataclass(eq=False, slots=True)

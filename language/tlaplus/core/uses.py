@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -28,17 +29,28 @@ _LEVELS = {
 class Uses(NamedTuple):
     """The free `names` of a term, its `variables`, and its level if those names are constants.
 
-    An argument counts even if its operator ignores it.
+    The `exposed` names occur outside `ENABLED`. The argument for any other parameter counts even
+    if it is ignored, but at most as a state function.
     """
 
     level: Level = Level.CONSTANT
     names: frozenset[Name] = frozenset()
     variables: frozenset[int] = frozenset()
+    exposed: frozenset[Name] = frozenset()
 
     def joined(self, other: Uses) -> Uses:
         """The uses of two terms together."""
-        level = max(self.level, other.level)
-        return Uses(level, self.names | other.names, self.variables | other.variables)
+        return Uses(
+            max(self.level, other.level),
+            self.names | other.names,
+            self.variables | other.variables,
+            self.exposed | other.exposed,
+        )
+
+    def without(self, names: Iterable[Name]) -> Uses:
+        """The uses outside a construct that binds some names."""
+        free = self.names.difference(names)
+        return self._replace(names=free, exposed=self.exposed & free)
 
 
 class UseTable:
@@ -62,14 +74,23 @@ class UseTable:
         known[definition] = Uses()
         settled = len(known)
         while True:
-            uses = self.of(definition.body)
-            uses = uses._replace(names=uses.names.difference(definition.parameters))
+            uses = self.of(definition.body).without(definition.parameters)
             is_final = not definition.is_recursive or uses == known[definition]
             known[definition] = uses
             if is_final:
                 return uses
             while len(known) > settled:  # These rest on the earlier guess.
                 known.popitem()
+
+    def _of_call(self, call: terms.Call) -> Uses:
+        uses = self.of_definition(call.definition)
+        exposed = self.of(call.definition.body).exposed
+        for parameter, argument in zip(call.definition.parameters, call.arguments, strict=True):
+            own = self.of(argument)
+            if parameter not in exposed:
+                own = own._replace(level=min(own.level, Level.STATE), exposed=frozenset())
+            uses = uses.joined(own)
+        return uses
 
     def _found(self, term: Term) -> Uses:
         uses = Uses()
@@ -79,20 +100,23 @@ class UseTable:
             case terms.Variable():
                 return Uses(Level.STATE, variables=frozenset({term.index}))
             case terms.Reference():
-                return uses._replace(names=uses.names | {term.name})
+                itself = frozenset({term.name})
+                return uses.joined(Uses(names=itself, exposed=itself))
+            case terms.Call() if not term.definition.is_recursive:
+                return self._of_call(term)
             case terms.Call():
                 return uses.joined(self.of_definition(term.definition))
             case terms.Builtin("ENABLED"):
-                return uses._replace(level=Level.STATE)
+                return uses._replace(level=Level.STATE, exposed=frozenset())
             case terms.Builtin(name) if name in _LEVELS:
                 return uses.joined(Uses(_LEVELS[name]))
             case terms.Lambda():
-                return uses._replace(names=uses.names.difference(term.parameters))
+                return uses.without(term.parameters)
             case terms.Except():
-                return uses._replace(names=uses.names - {term.old})
+                return uses.without([term.old])
             case terms.Binding():
                 if term.binder in (Binder.TEMPORAL_FORALL, Binder.TEMPORAL_EXISTS):
                     uses = uses._replace(level=Level.TEMPORAL)
                 bound = (name for bound in term.bounds for name in bound.names)
-                return uses._replace(names=uses.names.difference(bound))
+                return uses.without(bound)
         return uses

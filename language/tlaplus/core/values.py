@@ -41,16 +41,21 @@ FALSE = Boolean()
 
 @final
 class ModelValue:
-    """A value that equals only itself. There is one object for each name."""
+    """A value that equals only itself. There is one object for each name.
 
-    __slots__ = ("name",)
+    As under TLC, a name such as `p_1` has the `type_letter` p. Without one, that is empty.
+    """
+
+    __slots__ = ("name", "type_letter")
     name: str
+    type_letter: str
     _known: ClassVar[dict[str, ModelValue]] = {}
 
     def __new__(cls, name: str) -> ModelValue:
         """The model value of a name."""
         value = super().__new__(cls)
         value.name = name
+        value.type_letter = type_letter_of(name)
         return cls._known.setdefault(name, value)
 
     def __repr__(self) -> str:
@@ -58,6 +63,16 @@ class ModelValue:
 
     def __reduce__(self) -> tuple[Any, ...]:
         return ModelValue, (self.name,)
+
+
+def type_letter_of(name: str) -> str:
+    """The `type_letter` that a model value of a name has."""
+    return name[0] if name[1:2] == "_" and name[2:] else ""
+
+
+def is_untyped(value: Value) -> bool:
+    """True for a model value that can be compared with anything."""
+    return type(value) is ModelValue and not value.type_letter
 
 
 class Function(dict[Value, Value]):

@@ -8,6 +8,7 @@ from itertools import chain, compress
 from operator import is_not, itemgetter
 from typing import Any
 
+from ....support.limits import allow_interruption
 from ..core import terms
 from ..core.specification import ConfiguredModule
 from ..core.terms import Name, Term
@@ -31,6 +32,8 @@ _MAX_SHARED_VALUES = 200_000
 _MAX_INITIAL_STATES = 5_000_000
 _FIRST_BATCH = 4096
 _BATCH_GROWTH = 8
+
+allow_interruption(__file__)
 
 
 class _BatchFull(Exception):

@@ -13,6 +13,7 @@ from ....support.system import resident_memory
 _FRAME_LIMITS = (4_000, 8_000, 16_000, 32_000, 64_000, 128_000)
 """A level of recursion in a module takes one to five Python frames."""
 _STACK_BYTES = 256 * 2**20
+_WAKE_EVERY = 0.1  # seconds; a signal that the other thread gets does not end a wait
 _MAX_GROWTH_BYTES = 200 * 2**20
 
 
@@ -34,12 +35,15 @@ def with_deep_recursion(function: Callable[[], Any]) -> Any:
 def _in_thread(function: Callable[[], Any], frames: int) -> Any:
     """Call a function in a new thread, since the present stack cannot be enlarged."""
     outcomes = []
+    done = threading.Event()
 
     def run() -> None:
         try:
             outcomes.append(function())
         except Exception as error:  # noqa: BLE001 - It is the outcome.
             outcomes.append(error)
+        finally:
+            done.set()
 
     with ExitStack() as restore:
         restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
@@ -47,5 +51,20 @@ def _in_thread(function: Callable[[], Any], frames: int) -> Any:
         restore.callback(threading.stack_size, threading.stack_size(_STACK_BYTES))
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
-        thread.join()
+        _await(thread, done)
     return outcomes.pop()
+
+
+def _await(thread: threading.Thread, done: threading.Event) -> None:
+    """Wait for a thread, and end it if the wait is interrupted."""
+    try:
+        while not done.is_set():  # After an interrupted `join`, a second one would not wait.
+            done.wait(_WAKE_EVERY)
+    except BaseException:
+        import ctypes
+
+        number = ctypes.c_ulong(thread.ident or 0)
+        ctypes.pythonapi.PyThreadState_SetAsyncExc(number, ctypes.py_object(InterruptedError))
+        raise
+    finally:
+        thread.join()

@@ -146,6 +146,9 @@ class _Splitter:
         for at, effect in effects.items():
             others = [other for index, other in effects.items() if index != at]
             own = self._determined(effect)
+            earlier = (self._determined(other) for index, other in effects.items() if index < at)
+            if own and not own.difference(*earlier):
+                continue  # It only tests the step, so it may rely on the order of its disjuncts.
             rest = frozenset[int | Name]().union(*map(self._determined, others))
             is_framed = all(map(_is_frame, others)) and (position.is_root or not has_guard)
             is_joint = all(_are_namesakes(effect, other) for other in others)

@@ -42,6 +42,8 @@ def _advice_for(use: Builtin) -> str:
     match use:
         case Builtin("TLCGet", (Literal("level" | "diameter" | "duration" | "distinct"),)):
             return f"{_ADVICE}; --max-depth, --max-states and --time-limit end a search"
+        case Builtin("TLCGet", (Literal("config" | "revision" | "spec"),)):
+            return "it only asks how TLC was started, so remove the test or the ASSUME around it"
     return _ADVICE
 
 

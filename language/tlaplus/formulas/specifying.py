@@ -22,6 +22,7 @@ from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
 from .actions import actions_of
+from .enabling import enabling_action, rewrite_enabled
 from .naming import unique
 from .permutations import group_of
 from .primitives import asks_for_composition, refuse_effects
@@ -44,6 +45,7 @@ _LEVELS = {
 _OTHER_FORM = "the formula is none of []P, [][A]_v, <>P, []<>P, <>[]P and P ~> Q"
 _CLAIMED_FAIRNESS = "WF and SF can be assumed, but not checked"
 _OTHER_CONJUNCT = "a temporal conjunct of the specification is none of [][Next]_v, WF and SF"
+_ONE_BEHAVIOUR = "give it a SPECIFICATION, or both INIT and NEXT"
 _POSTCONDITION = "a POSTCONDITION is not evaluated"
 
 
@@ -63,6 +65,7 @@ class _Reader:
         self._evaluator = evaluator
         self._uses = UseTable()
         self._assumptions = [term for term in module.assumptions if not asks_for_composition(term)]
+        self._warnings = list(module.warnings)
         self._fairness: list[Fairness] = []
         self._unchecked: list[UncheckedFormula] = []
         self._unknown: list[Conjunct] = []
@@ -70,7 +73,7 @@ class _Reader:
 
     def specification(self) -> Specification:
         module = self._module
-        self._check_statements()
+        rewrite_enabled(self._checked_formulas(), module)
         for assumption in self._assumptions:
             self._check_assumption(assumption)
         for definition in module.postconditions:
@@ -83,7 +86,7 @@ class _Reader:
         names = unique([fairness.name for fairness in self._fairness])
         named = zip(self._fairness, names, strict=True)
         found = Specification(
-            module,
+            replace(module, warnings=tuple(dict.fromkeys(self._warnings))),
             init,
             actions_of(relation, self._uses),
             claims=claims,
@@ -101,8 +104,8 @@ class _Reader:
                 found = _confined(found, conjunct.for_all_cases())
         return found
 
-    def _check_statements(self) -> None:
-        """Refuse effects, and formulas of a higher level than their statement allows."""
+    def _checked_formulas(self) -> list[Term]:
+        """All formulas in use. Effects are refused, and a higher level than a statement allows."""
         module = self._module
         statements: list[tuple[str, Level, Sequence[Definition | None]]] = [
             ("SPECIFICATION", Level.TEMPORAL, [module.specification]),
@@ -128,6 +131,7 @@ class _Reader:
                     sink.error(Code.DECLARATION, message, definition.span, advice)
         refuse_effects(roots, sink)
         sink.raise_if_any()
+        return roots
 
     def _check_assumption(self, assumption: Term) -> None:
         match assumption:
@@ -169,6 +173,9 @@ class _Reader:
         """The initial predicate and the next-state relation, if the configuration has them."""
         module = self._module
         if module.specification is not None:
+            if extra := module.init or module.next:
+                message = f"the configuration has a SPECIFICATION, so {extra.name} would be ignored"
+                raise _error(Code.DECLARATION, message, extra.span, _ONE_BEHAVIOUR)
             return self._taken_apart(module.specification)
         if module.init and module.next:
             return call_of(module.init), call_of(module.next)
@@ -176,8 +183,10 @@ class _Reader:
             None, (module.init, module.next, *module.invariants, *module.properties)
         ):
             message = f"the configuration names {named.name}, but no behaviour"
-            advice = "give it a SPECIFICATION, or both INIT and NEXT"
-            raise _error(Code.DECLARATION, message, named.span, advice)
+            raise _error(Code.DECLARATION, message, named.span, _ONE_BEHAVIOUR)
+        if module.variables:
+            message = "the module has variables, but the configuration names no behaviour"
+            raise _error(Code.DECLARATION, message, module.variables[0].span, _ONE_BEHAVIOUR)
         return None
 
     def _taken_apart(self, definition: Definition) -> tuple[Term, Term]:
@@ -193,10 +202,11 @@ class _Reader:
                     message = f"{definition.name} has more than one next-state relation"
                     advice = "join them in one [][Next]_vars"
                     raise _error(Code.DECLARATION, message, conjunct.span, advice)
-                action, _ = subterms(term)
+                action, subscript = subterms(term)
+                self._check_subscript(subscript)
                 relations.append(conjunct.for_one_case(action))
             elif conjunct.form in _FAIRNESS:
-                self._fairness.append(_fairness_of(conjunct, cases))
+                self._fairness.append(_fairness_of(conjunct, cases, self._module))
             else:
                 self._unknown.append(conjunct)
                 self._leave_unchecked(definition, _OTHER_CONJUNCT, conjunct.span)
@@ -206,6 +216,13 @@ class _Reader:
             advice = "write it as Init /\\ [][Next]_vars"
             raise _error(Code.DECLARATION, message, definition.span, advice)
         return joined(AND, starts), relations[0]
+
+    def _check_subscript(self, subscript: Term) -> None:
+        """Warn of variables that a stuttering step may change. Like TLC, we keep them."""
+        listed = self._uses.of(subscript).variables
+        if missing := [it.name for it in self._module.variables if it.index not in listed]:
+            message = f"the subscript lacks {', '.join(missing)}, but is read as all variables"
+            self._warnings.append(Diagnostic(Code.DECLARATION, message, subscript.span))
 
     def _claims(self) -> tuple[Claim, ...]:
         claims = [
@@ -243,15 +260,18 @@ def _all_of(definitions: Sequence[Definition]) -> Term | None:
     return joined(AND, list(map(call_of, definitions))) if definitions else None
 
 
-def _fairness_of(conjunct: Conjunct, cases: Cases) -> Fairness:
+def _fairness_of(conjunct: Conjunct, cases: Cases, module: ConfiguredModule) -> Fairness:
     action, _ = subterms(conjunct.term)
     name = action.definition.name if isinstance(action, Call) else f"line_{conjunct.span.line}"
+    step = conjunct.for_one_case(conjunct.term)
+    variables = module.own_variables.get(conjunct.term.span)
     return Fairness(
         conjunct.form.value + name.replace("!", "_"),
         conjunct.form is Form.STRONG_FAIRNESS,
-        conjunct.for_one_case(conjunct.term),
+        step,
         conjunct.span,
         cases,
+        enabling_action(step, variables) if variables else None,
     )
 
 

@@ -54,7 +54,12 @@ class ModuleVariants(Generic[_Instance]):
 
     def _fairness(self, rewriter: Rewriter) -> tuple[Fairness, ...]:
         return tuple(
-            replace(formula, step=rewriter.term(formula.step)) for formula in self._own.fairness
+            replace(
+                formula,
+                step=rewriter.term(formula.step),
+                enabling=formula.enabling and rewriter.term(formula.enabling),
+            )
+            for formula in self._own.fairness
         )
 
     @deep_stack()

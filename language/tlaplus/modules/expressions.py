@@ -123,7 +123,7 @@ class ExpressionResolver(ABC):
                 meaning = self.meaning_of(node)
                 return self.applied(meaning, self._arguments(meaning, node), {}, node.span)
             case tree.Construct():
-                builtin = terms.Builtin(node.name, self._terms(node.arguments), node.span)
+                builtin = self.builtin(node.name, self._terms(node.arguments), node.span)
                 if node.is_chain:
                     self._notation.chains.add(builtin)
                 return builtin
@@ -208,6 +208,10 @@ class ExpressionResolver(ABC):
         given = dict(zip(outer, arguments, strict=False))
         return self.applied(meaning, arguments[len(outer) :], given, node.span)
 
+    def builtin(self, name: str, arguments: tuple[Term, ...], span: SourceSpan) -> terms.Builtin:
+        """The term of a built-in operator."""
+        return terms.Builtin(name, arguments, span)
+
     def applied(
         self,
         meaning: Meaning,
@@ -224,7 +228,7 @@ class ExpressionResolver(ABC):
                     return terms.Call(meaning.wrapper.definition, arguments, span)
                 if meaning.name in _BOOLEANS:
                     return terms.Literal(_BOOLEANS[meaning.name], span)
-                return terms.Builtin(meaning.name, arguments, span)
+                return self.builtin(meaning.name, arguments, span)
             case terms.Variable():
                 return terms.Variable(meaning.name, meaning.index, span)
             case Defined():

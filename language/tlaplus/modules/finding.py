@@ -67,8 +67,10 @@ def definitions_of(module: tree.Module) -> dict[str, tree.Declared]:
 def _loaded(path: Path, start: int = 0, is_library: bool = False) -> ModuleFile:
     text = text_of(path)
     parsed = parse_module(text, str(path), start)
-    if not is_library and os.path.exists(compiled := path.with_suffix(".class")):
-        message = f"{compiled.name} is not run: the definitions of this module are used instead"
+    overrides = (f"{path.stem}.class", f"{path.stem}.java", "tlc2/overrides")
+    found = [name for name in overrides if not is_library and os.path.exists(path.parent / name)]
+    if found:
+        message = f"{found[0]} is not run: the definitions of this module are used instead"
         parsed.warnings.append(Diagnostic(Code.IMPORT, message, parsed.module.head.span))
     return ModuleFile(parsed.module, parsed.tokens, parsed.warnings, text, path, is_library)
 

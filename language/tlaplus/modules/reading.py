@@ -131,6 +131,7 @@ def _configured(
         },
         assumptions=tuple(root.assumptions),
         term_of=partial(_term_of, resolution),
+        own_variables=resolution.own_variables,
         warnings=tuple(dict.fromkeys(warnings + resolution.warnings)),
         specification=single("SPECIFICATION"),
         init=single("INIT"),

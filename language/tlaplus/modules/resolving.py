@@ -77,6 +77,7 @@ class Resolution:
         self.cycle_candidates: list[Definition] = []
         self.modules: list[ModuleResolver] = []
         self.warnings: list[Diagnostic] = []
+        self.own_variables: dict[SourceSpan, set[SourceSpan]] = {}
         self._unfinished: list[tree.Declared] = []
         self._outermost = Instantiation(self._declare)
         self.root = self.resolved(finder.root, self._outermost, finder.root.module.head.span)
@@ -116,6 +117,17 @@ class Resolution:
         self.modules.append(resolver)
         instantiation.modules[head.span] = resolver
         return resolver
+
+    @contextmanager
+    def back_in(self, module: tree.Declared) -> Iterator[None]:
+        """Return to an unfinished module, whose `WITH` is no part of the modules that it fills."""
+        unfinished = self._unfinished
+        depth = unfinished.index(module) + 1 if module in unfinished else 0
+        self._unfinished = unfinished[:depth]
+        try:
+            yield
+        finally:
+            self._unfinished = unfinished
 
     def _require_finite(self, head: tree.Declared, span: SourceSpan) -> None:
         if head in self._unfinished:
@@ -358,7 +370,7 @@ class ModuleResolver(ExpressionResolver):
             return terms.Let(tuple(definitions), self.term(node.body), node.span)
 
     def _instance(self, unit: tree.Instance) -> dict[str, Meaning]:
-        substitution = _Substitution(self, unit)
+        substitution = _Substitution(self._resolution, self, unit)
         inner = replace(self._within, substitute=substitution.meaning, modules={})
         inner.copies = self.copies
         inner.depth = self.depth
@@ -390,8 +402,28 @@ class ModuleResolver(ExpressionResolver):
             self._finish(copy)
         return copy
 
-    def substituted(self, head: tree.Declared, node: tree.Expression) -> Meaning:
-        """The meaning of a constant or a variable that an instance replaces with an expression."""
+    def builtin(self, name: str, arguments: tuple[Term, ...], span: SourceSpan) -> terms.Builtin:
+        """See `ExpressionResolver`."""
+        if name in ("ENABLED", "WF_", "SF_"):
+            for meaning in self.parameters.values():
+                if isinstance(meaning, Defined) and (variable := meaning.definition.substitutes):
+                    self._resolution.own_variables.setdefault(span, set()).add(variable)
+        return super().builtin(name, arguments, span)
+
+    def substituted_variable(
+        self, head: tree.Declared, node: tree.Expression, taken: Collection[Meaning]
+    ) -> Meaning:
+        """The meaning of an instance's variable. Unless it is only renamed, it stays distinct."""
+        if isinstance(node, tree.Use) and not node.arguments:
+            meaning = self.meaning_of(node)
+            if isinstance(meaning, terms.Variable) and meaning not in taken:
+                return meaning
+        defined = self._formula(head.name, node)
+        defined.definition.substitutes = head.span
+        return defined
+
+    def substituted_constant(self, head: tree.Declared, node: tree.Expression) -> Meaning:
+        """The meaning of a constant that an instance replaces with an expression."""
         if isinstance(node, tree.Use) and not node.arguments:
             meaning = self.meaning_of(node)
             if arities_of(meaning) == (0,) * head.arity:
@@ -423,7 +455,10 @@ class ModuleResolver(ExpressionResolver):
 class _Substitution:
     """The `WITH` of an instance. A name that it leaves out stands for itself."""
 
-    def __init__(self, resolver: ModuleResolver, unit: tree.Instance) -> None:
+    def __init__(
+        self, resolution: Resolution, resolver: ModuleResolver, unit: tree.Instance
+    ) -> None:
+        self._resolution = resolution
         self._resolver = resolver
         self._unit = unit
         self._meanings: dict[str, Meaning] = {}
@@ -441,8 +476,17 @@ class _Substitution:
             raise error(Code.NAME, message, module.span, f"add `WITH {head.name} <- ...`")
         if head.name not in self._meanings:
             expression = self._given.get(head.name, tree.Use(head.name, (), module.span))
-            self._meanings[head.name] = self._resolver.substituted(head, expression)
+            self._meanings[head.name] = self._substituted(head, expression, is_variable)
         return self._meanings[head.name]
+
+    def _substituted(
+        self, head: tree.Declared, node: tree.Expression, is_variable: bool
+    ) -> Meaning:
+        resolver = self._resolver
+        with self._resolution.back_in(resolver.source.module.head):
+            if is_variable:
+                return resolver.substituted_variable(head, node, self._meanings.values())
+            return resolver.substituted_constant(head, node)
 
     def require_all_used(self) -> None:
         for target, _ in self._unit.substitutions:

@@ -173,5 +173,8 @@ class _ConfigurationParser(TokenCursor):
         self.descend()
         elements = () if self.token.kind == "}" else self.listed(self._value)
         self.depth -= 1
+        if len({it.type_letter for it in elements if type(it) is ModelValue} - {""}) > 1:
+            advice = "a letter and `_` give a model value its type; rename them"
+            raise self.mistake("this set has model values of different types", advice)
         self.expect("}", token)
         return frozenset(elements)

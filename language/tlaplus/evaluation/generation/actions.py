@@ -77,12 +77,21 @@ class ActionWriter(ExpressionWriter):
 
     @contextmanager
     def _solutions(self, term: Term, scope: Scope) -> Iterator[Scope]:
-        """Write a loop over the targets that satisfy a term."""
+        """Write a loop over the targets that satisfy a term.
+
+        A failure waits for the targets before it, since one of those may end an `ENABLED`.
+        """
         found = self.store("[]", term)
-        self.action(term, scope, f"{found}.append")
+        failure = self.store("None", term)
+        with self.block("try", term):
+            self.action(term, scope, f"{found}.append")
+        with self.block("except (Failure, TypeError, LookupError) as error", term):
+            self.line(f"if not {found}: raise", term)
+            self.line(f"{failure} = error", term)
         target = self.fresh()
         with self.loop(target, found, term):
             yield _with_target(scope, target)
+        self.line(f"if {failure}: raise {failure}", term)
 
     # Assignments
 
@@ -134,7 +143,9 @@ class ActionWriter(ExpressionWriter):
 
     def _branches(self, term: Term, scope: Scope) -> bool:
         """True if a conjunct is more than a test or a plain assignment."""
-        if not self.facts(term).has_label and not self.reads_target(term, scope):
+        facts = self.facts(term)
+        # PlusCal's `with` and `either` may have nothing but an assertion in an alternative.
+        if not (facts.has_label or facts.has_assertion or self.reads_target(term, scope)):
             return False
         match term:
             case terms.Builtin(r"\in" | r"\subseteq", (left, _)):
@@ -146,7 +157,8 @@ class ActionWriter(ExpressionWriter):
             case terms.Binding(binder):
                 return binder in (Binder.EXISTS, Binder.FORALL)
             case terms.Call() | terms.Reference():
-                return self.held(term, scope) is None
+                is_asserting = facts.has_assertion and isinstance(term, terms.Call)
+                return is_asserting or self.held(term, scope) is None
         return isinstance(term, terms.Let | terms.Case | terms.Labelled)
 
     def _alternatives(self, term: Term, scope: Scope, emit: str) -> None:

@@ -110,6 +110,8 @@ class ExpressionWriter(CallWriter):
         value = self.program.folded(term)
         if value is not None:
             kind = Lazy if isinstance(value, Lazy) else type(value)
+            if kind is ModelValue and value.type_letter:
+                kind = object  # Its comparisons can fail, so they get no special code.
             return Operand(self.program.named(value), kind)
         held = self.held(term, scope)
         if held is None and term is not self._root and self.facts(term).is_constant:

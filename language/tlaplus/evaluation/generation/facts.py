@@ -36,6 +36,7 @@ class Facts(NamedTuple):
     relevant: frozenset[int] = frozenset()
     has_prime: bool = False
     has_label: bool = False
+    has_assertion: bool = False
     has_loop: bool = False
     has_infinite_set: bool = False
     size: int = 1
@@ -50,6 +51,7 @@ class Facts(NamedTuple):
             self.relevant | other.relevant,
             self.has_prime or other.has_prime,
             self.has_label or other.has_label,
+            self.has_assertion or other.has_assertion,
             self.has_loop or other.has_loop,
             self.has_infinite_set or other.has_infinite_set,
             min(self.size + other.size, LARGE),
@@ -177,6 +179,8 @@ class FactTable:
         if term.name in _PRIMING or term.name == "ENABLED":
             has_prime = term.name in _PRIMING
             return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)
+        if term.name == "Assert":
+            return facts._replace(has_assertion=True)
         if term.name in _INFINITE:
             return facts._replace(has_infinite_set=True)
         return facts
@@ -184,6 +188,8 @@ class FactTable:
     def _of_call(self, term: terms.Call, facts: Facts) -> Facts:
         definition = term.definition
         body = self._of_body(definition)
+        if body.is_constant and not (definition.parameters or definition.is_local):
+            body = body._replace(has_assertion=False)  # TLC takes it for a value, never an action.
         strict: frozenset[Symbol] = frozenset()
         shifted = facts.shifted
         for parameter, argument in zip(definition.parameters, term.arguments, strict=True):

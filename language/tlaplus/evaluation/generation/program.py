@@ -10,7 +10,7 @@ from ....base.kinds import SourceSpan
 from ...core import terms
 from ...core.specification import ConfiguredModule
 from ...core.terms import Term
-from ...core.values import FALSE, TRUE, Function, Value, function_of
+from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of, type_letter_of
 from ..runtime import comparing, functions, lazy, sets, steps
 from ..runtime.failures import Failure
 from ..runtime.memos import MemoPool
@@ -107,6 +107,8 @@ class Program:
             "listed": enumerator.listed.get,
             "ordered": enumerator.ordered,
         }
+        if any(map(type_letter_of, module.order.names)):  # Then `==` cannot compare model values.
+            self.namespace["SCALARS"] = comparing.SCALARS - {ModelValue}
         self._write = write
         self._names: dict[Unit, str] = {}
         self._globals: dict[int, str] = {}

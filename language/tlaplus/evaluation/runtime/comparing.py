@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
 
-from ...core.values import Boolean, Function, ModelValue, Value
+from ...core.values import Boolean, Function, ModelValue, Value, is_untyped
 from .failures import Failure
 
 SCALARS = frozenset({int, str, Boolean, ModelValue})
@@ -25,7 +25,9 @@ def are_incomparable(left: Value, right: Value) -> bool:
         if kind in _FUNCTIONS and other in _FUNCTIONS:
             keys = left if kind is Function else right
             return len(left) == len(right) and all_incomparable((1,), keys)
-        return kind is not ModelValue and other is not ModelValue
+        return not (is_untyped(left) or is_untyped(right))
+    if kind is ModelValue:
+        return left.type_letter != right.type_letter and not (is_untyped(left) or is_untyped(right))
     if kind in SCALARS or len(left) != len(right):
         return False
     if kind is Function:
@@ -48,13 +50,13 @@ def _are_incomparable_functions(left: Function, right: Function) -> bool:
 
 
 def all_incomparable(lefts: Iterable[Value], rights: Collection[Value]) -> bool:
-    """True if there are pairs without a model value, and all of them are incomparable."""
+    """True if there are pairs without an untyped model value, and all are incomparable."""
     has_pair = False
     for left in lefts:
-        if type(left) is ModelValue:
+        if is_untyped(left):
             continue
         for right in rights:
-            if type(right) is not ModelValue:
+            if not is_untyped(right):
                 if not are_incomparable(left, right):
                     return False
                 has_pair = True
@@ -74,7 +76,7 @@ def equal(left: Value, right: Value) -> bool:
 
 @lru_cache(maxsize=4096)
 def _is_comparable_pair(left: Value, right: Value) -> bool:
-    return ModelValue not in (type(left), type(right)) and not are_incomparable(left, right)
+    return not (is_untyped(left) or is_untyped(right) or are_incomparable(left, right))
 
 
 def check_elements(left: frozenset[Value], right: frozenset[Value]) -> None:
@@ -87,8 +89,10 @@ def check_elements(left: frozenset[Value], right: frozenset[Value]) -> None:
 
 def check_kinds(values: frozenset[Value]) -> None:
     """Fail if the elements of a set are of different kinds."""
-    kinds = set(map(type, values))
-    kinds.discard(ModelValue)
+    kinds: set[type | str] = set(map(type, values))
+    if ModelValue in kinds:
+        kinds |= {value.type_letter for value in values if type(value) is ModelValue}
+        kinds -= {ModelValue, ""}
     if len(kinds) > 1 and not kinds.issubset(_FUNCTIONS):
         raise Failure(_MIXED, values)
 

@@ -11,7 +11,7 @@ from itertools import islice, product
 from typing import Any
 
 from ...core.order import ValueOrder
-from ...core.values import ModelValue, Value
+from ...core.values import ModelValue, Value, is_untyped
 from .comparing import SCALARS, all_incomparable, check_elements
 from .failures import Failure, TooLarge, expected
 
@@ -81,7 +81,7 @@ class LazySet(Lazy):
 
     def foreign(self, value: Value) -> bool:
         """The result of `has` for a value of another kind than the elements."""
-        if type(value) is ModelValue:
+        if is_untyped(value):
             return False
         raise Failure("cannot compare {} with the elements of {}", value, self)
 
@@ -130,7 +130,10 @@ def member(value: Value, values: Value) -> bool:
         if value in values:
             return True
         kind = type(value)
-        if kind in SCALARS and (kind is ModelValue or kind is type(next(iter(values), value))):
+        if kind is ModelValue:
+            if not value.type_letter:
+                return False
+        elif kind in SCALARS and kind is type(next(iter(values), value)):
             return False
         if all_incomparable((value,), values):
             raise Failure("cannot compare {} with the elements of {}", value, values)
