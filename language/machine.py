@@ -118,6 +118,17 @@ class Conventions(NamedTuple):
     redraws_cut_steps: bool
 
 
+OF_CLASSES = Conventions(
+    interpreter="CPython",
+    guard="require(...)",
+    waiting_claims="@eventually or @leads_to",
+    suggests_bounds=True,
+    reports_later_errors=True,
+    redraws_cut_steps=False,  # A recorded seed must give the same runs.
+)
+"""The conventions of specs in Python."""
+
+
 class MachineAction(Protocol):
     """An action of a machine."""
 

@@ -17,7 +17,7 @@ from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..declare.processes import expansion_of, variables_of
-from ..machine import Conventions, Image, MachineStep, Predicate, PrunedStep, UncheckedClaim
+from ..machine import OF_CLASSES, Image, MachineStep, Predicate, PrunedStep, UncheckedClaim
 from ..undone_changes import UndoneChanges
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
@@ -87,14 +87,7 @@ _DISABLED: _Recorded = (), ()
 class SpecMachine(PropertyEvaluator):
     """A program as a transition system over snapshots. See `Machine`."""
 
-    conventions = Conventions(
-        interpreter="CPython",
-        guard="require(...)",
-        waiting_claims="@eventually or @leads_to",
-        suggests_bounds=True,
-        reports_later_errors=True,
-        redraws_cut_steps=False,  # A recorded seed must give the same runs.
-    )
+    conventions = OF_CLASSES
     action_constraint: Predicate | None = None
     unchecked: Sequence[UncheckedClaim] = ()
     has_behaviour = True

@@ -37,6 +37,7 @@ class Uses(NamedTuple):
     names: frozenset[Name] = frozenset()
     variables: frozenset[int] = frozenset()
     exposed: frozenset[Name] = frozenset()
+    has_assertion: bool = False
 
     def joined(self, other: Uses) -> Uses:
         """The uses of two terms together."""
@@ -45,6 +46,7 @@ class Uses(NamedTuple):
             self.names | other.names,
             self.variables | other.variables,
             self.exposed | other.exposed,
+            self.has_assertion or other.has_assertion,
         )
 
     def without(self, names: Iterable[Name]) -> Uses:
@@ -106,6 +108,8 @@ class UseTable:
                 return self._of_call(term)
             case terms.Call():
                 return uses.joined(self.of_definition(term.definition))
+            case terms.Builtin("Assert"):
+                return uses._replace(has_assertion=True)
             case terms.Builtin("ENABLED"):
                 return uses._replace(level=Level.STATE, exposed=frozenset())
             case terms.Builtin(name) if name in _LEVELS:

@@ -100,11 +100,10 @@ class StepTranslator(ExpressionTranslator):
     def step(self, term: Term, environment: Environment, rest: Rest) -> None:
         """Write every way to make a term true, each followed by the rest."""
         self.code.count_node()
-        assigning = Level.STATE if self.frame is Frame.START else Level.ACTION
         match term:
             case terms.Builtin("/\\", parts):
                 _in_turn([partial(self.step, part, environment) for part in parts], rest)
-            case _ if level_of(self.constants.uses, Thunk(term, environment)) < assigning:
+            case _ if self._is_guard(term, environment):
                 self._guard(term, environment, rest)
             case terms.Builtin():
                 self._operator_step(term, environment, rest)
@@ -118,6 +117,14 @@ class StepTranslator(ExpressionTranslator):
                 self.inlined(term, environment, partial(self.step, rest=rest))
             case _:
                 self._guard(term, environment, rest)
+
+    def _is_guard(self, term: Term, environment: Environment) -> bool:
+        """True if a term assigns nothing, and has no assertion that each of its cases must meet."""
+        uses = self.constants.uses
+        assigning = Level.STATE if self.frame is Frame.START else Level.ACTION
+        return (
+            not uses.of(term).has_assertion and level_of(uses, Thunk(term, environment)) < assigning
+        )
 
     def _guard(self, term: Term, environment: Environment, rest: Rest) -> None:
         self.code.require(self.truth(term, environment))

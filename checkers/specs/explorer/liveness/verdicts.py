@@ -7,7 +7,10 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
+from .....language.instance import Instance
 from .....language.ir.nodes import Property, PropertyKind
+from .....language.machine import OF_CLASSES
+from .....language.translated import TranslatedInstance
 from .....support.limits import Limit
 from ....result import INTERRUPTED, NEVER_ASKED, NOT_EXPANDED, Violation
 from ..bfs.paths import path_to
@@ -26,7 +29,6 @@ _STOPS = {
     KeyboardInterrupt: INTERRUPTED,
 }
 _RAISE = "raise the bound, let the goal include reaching it"
-_INSTEAD = "or write require(...) if the protocol itself stops there"
 
 
 class LivenessAnswer(NamedTuple):
@@ -79,7 +81,7 @@ def _decided(
             for name, claim in {claim.name: claim for claim, _ in batch}.items():
                 trial.judge(claim, findings[name])
                 if last[name] == number:
-                    yield _answer(claim, findings[name], witness)
+                    yield _answer(claim, findings[name], witness, compiled.instance)
         elif not graph.search.figures.cut:
             for item, found in out_of_reach(graph, spec, number, batch):
                 if found is None:
@@ -114,22 +116,27 @@ def violated_properties(
                 yield from (item.name for item, state in found if state and item.name in claims)
 
 
-def _answer(claim: Property, found: LivenessFinding, witness: TraceBuilder) -> LivenessAnswer:
+def _answer(
+    claim: Property, found: LivenessFinding, witness: TraceBuilder, instance: Instance
+) -> LivenessAnswer:
     name = claim.name
+    words = instance.machine.conventions if isinstance(instance, TranslatedInstance) else OF_CLASSES
+    instead = f"or write {words.guard} if the protocol itself stops there"
     if found.lasso:
         return LivenessAnswer(name, witness.lasso(*found.lasso, claim), fair_run=True)
     if found.cut:
         if claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO):
             why = f"while the claim is waiting; {_RAISE}"
         else:
-            why = "and the claim is about all that follows; use @eventually or @leads_to"
-        return LivenessAnswer(name, open=f"{found.cut} {why}, {_INSTEAD}")
+            why = f"and the claim is about all that follows; use {words.waiting_claims}"
+        return LivenessAnswer(name, open=f"{found.cut} {why}, {instead}")
     if found.arises_outside or (found.arises_beyond and not found.arises):
         where = "at the constraint" if found.arises_outside else "just beyond a `within`"
         why = f"a wait begins {where}, where the search cannot see how it ends"
-        return LivenessAnswer(name, open=f"{why}; {_RAISE}, {_INSTEAD}")
+        return LivenessAnswer(name, open=f"{why}; {_RAISE}, {instead}")
     if not found.fair_run:
         why = "the claim is empty: no run satisfies its assumptions"
         advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
+        advice = "weaken the fairness" if instance.is_translation else advice
         return LivenessAnswer(name, open=f"{why}; {advice}", fair_run=False)
     return LivenessAnswer(name, fair_run=True, remark="" if found.asked else NEVER_ASKED)

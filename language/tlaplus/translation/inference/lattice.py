@@ -33,6 +33,7 @@ from .shapes import (
     partials_of,
     sequences_of,
     sets_of,
+    values_in,
     variants_of,
 )
 
@@ -203,8 +204,11 @@ def may_clash(left: Shape, right: Shape) -> bool:
     """False if every value of one shape can be compared with every value of the other."""
     if isinstance(left, Mixed) or isinstance(right, Mixed):
         return any(may_clash(*pair) for pair in product(variants_of(left), variants_of(right)))
+    if Kind.MODEL_VALUE in (kind_of(left), kind_of(right)):
+        letters = product(_type_letters(left), _type_letters(right))
+        return any(first and second and first != second for first, second in letters)
     if kind_of(left) != kind_of(right):
-        return Kind.MODEL_VALUE not in (kind_of(left), kind_of(right))
+        return True
     match left, right:
         case Sets(element), Sets(other):
             return may_clash(element, other)
@@ -217,6 +221,13 @@ def may_clash(left: Shape, right: Shape) -> bool:
     ours = signature_of(left)
     theirs = signature_of(right)
     return may_clash(ours.key, theirs.key) or may_clash(ours.value, theirs.value)
+
+
+def _type_letters(shape: Shape) -> set[str]:
+    """The types of some model values. To them, any other kind of value is a further type."""
+    if kind_of(shape) is Kind.MODEL_VALUE:
+        return {value.type_letter for value in values_in(shape)}
+    return {kind_of(shape).name}
 
 
 _Change = Callable[[Extent], Extent]

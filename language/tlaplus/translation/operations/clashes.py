@@ -10,11 +10,12 @@ from functools import partial
 
 from ....ir.nodes import Expr, Op
 from ....ir.types import BOOL
+from ...core.values import function_of
 from ..building.builder import NO, YES
 from ..building.context import Context, identity
 from ..building.symbolic import Symbolic
 from ..inference.lattice import may_clash
-from ..inference.shapes import Records, Sets, is_sequence, kind_of
+from ..inference.shapes import Kind, Records, Sets, is_sequence, kind_of, values_in
 from . import sets
 from .equality import equal
 from .functions import applied, domain_of, fields_of, has_key
@@ -37,6 +38,10 @@ def _clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     theirs = right.shape
     if not may_clash(ours, theirs):
         return NO
+    if Kind.MODEL_VALUE in (kind_of(ours), kind_of(theirs)):
+        first, second = (_type_letter(code, value) for value in (left, right))
+        excuses = [(first, second), (first, code.known("")), (second, code.known(""))]
+        return code.negation(code.some(excuses, lambda pair: equal(code, *pair)))
     if kind_of(ours) != kind_of(theirs):
         return YES
     if isinstance(ours, Sets):
@@ -61,6 +66,13 @@ def _clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:
         return code.junction(Op.OR, places)
 
     return code.both(equal(code, sets.size_of(code, keys), sets.size_of(code, other_keys)), within)
+
+
+def _type_letter(code: Context, value: Symbolic) -> Symbolic:
+    if kind_of(value.shape) is not Kind.MODEL_VALUE:
+        return code.known(kind_of(value.shape).name)
+    letters = function_of((member, member.type_letter) for member in values_in(value.shape))
+    return applied(code, code.known(letters), value)
 
 
 def _at_first_difference(code: Context, pairs: Sequence[tuple[Symbolic, ...]]) -> Expr:

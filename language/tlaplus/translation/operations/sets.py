@@ -36,6 +36,7 @@ from ..inference.shapes import (
     Sets,
     count,
     is_scalar,
+    kind_of,
     sets_of,
 )
 from .arithmetic import between, number, plus
@@ -193,7 +194,7 @@ def is_member(code: Context, value: Symbolic, members: Symbolic) -> Expr:
         case Conditional():
             return code.test_by_case(members, partial(is_member, code, value))
         case Space():
-            return code.test_by_case(value, members.contains)
+            return code.test_by_case(value, partial(_is_in_space, code, members))
         case United(_, left, right):
             return code.some((left, right), partial(is_member, code, value))
         case Restricted(_, left, right, True):
@@ -225,6 +226,12 @@ def have_clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:
 def _require_comparable(code: Context, left: Symbolic, right: Symbolic) -> None:
     if not (is_space(left) or is_space(right)):
         code.check(code.negation(have_clash(code, left, right)))
+
+
+def _is_in_space(code: Context, members: Space, value: Symbolic) -> Expr:
+    if kind_of(value.shape) is Kind.MODEL_VALUE:  # Only an untyped one may be tested.
+        code.check(code.negation(code.clash(value, code.known(0))))
+    return members.contains(value)
 
 
 def _is_within(code: Context, members: Interval, value: Symbolic) -> Expr:

@@ -12,8 +12,14 @@ from quorate.tests.language.tlaplus.translation.twins import ERROR, Twins
 @pytest.fixture
 def module(tmp_path):
     def twins(init, step, invariant="TRUE", cfg=""):
-        lines = ["VARIABLES x, y", f"Init == {init}", f"Next == {step}", f"Inv == {invariant}"]
-        cfg = f"{CONSTANTS} INIT Init NEXT Next INVARIANT Inv {cfg}"
+        lines = [
+            "CONSTANTS t_a, u_a",
+            "VARIABLES x, y",
+            f"Init == {init}",
+            f"Next == {step}",
+            f"Inv == {invariant}",
+        ]
+        cfg = f"{CONSTANTS} t_a = t_a u_a = u_a INIT Init NEXT Next INVARIANT Inv {cfg}"
         return Twins(Source("Small", module_text("Small", lines, ()), cfg).write(tmp_path))
 
     return twins
@@ -95,6 +101,24 @@ def test_enabled_under_a_prime_begins_in_the_next_state(module):
     twins.translate(seen)
     assert [bool(y) for _, y in visited] == [True, True, False]
     assert list(twins.differences(visited)) == []
+
+
+@pytest.mark.parametrize(
+    "guard", [r'\E i \in 0..1 : Assert(i = x, "no")', r'x = 0 \/ Assert(x = 1, "no")']
+)
+def test_every_case_of_an_action_reaches_its_assertion(module, guard):
+    twins = module(r"x = 0 /\ y = 0", rf"({guard}) /\ x' = 1 /\ y' = y")
+    twins.translate([])
+    assert list(twins.successors((0, 0)).values()) == [ERROR]
+    assert list(twins.differences(twins.initial)) == []
+
+
+@pytest.mark.parametrize("test", ["x = y", "x = 1", r"x \in Nat"])
+def test_comparing_a_typed_model_value_with_another_type_traps(module, test):
+    twins = module(r"x \in {t_a, Nil} /\ y = u_a", rf"x' = x /\ y' = ({test})")
+    twins.translate([])
+    assert [twins.successors(state)["Next"] is ERROR for state in twins.initial].count(True) == 1
+    assert list(twins.differences(twins.initial)) == []
 
 
 def test_a_refusal_points_at_the_construct(module):
