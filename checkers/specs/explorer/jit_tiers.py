@@ -7,7 +7,7 @@ A large spec gets medium code first, of which an edit leaves most in the cache (
 
 Most specs are edited before their next check, so a first search gives up fast code that comes too
 late for it. The seconds of searches on the same code add up in the cache, and a search that is not
-the first finishes what it has begun. So no code is given up twice.
+the first finishes what it has begun, once that would have paid.
 """
 
 from __future__ import annotations
@@ -88,7 +88,8 @@ class JitTierUpgrade:
 
     def _is_due(self, spec: NativeSpec) -> bool:
         wait = self._patience
-        if self._has_spare_core:
+        was_too_short = spec.level == MEDIUM and self._earlier > 0
+        if self._has_spare_core and not was_too_short:
             wait *= _WAIT_WITH_SPARE_CORE[spec.level]
         return self._used >= wait or self._would_have_paid(spec)
 

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import sys
 from dataclasses import replace
+from itertools import islice
 
 import pytest
 
 from quorate.checkers.specs.explorer import explore, jit_tiers
+from quorate.checkers.specs.explorer.bfs.search import initial_states
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
 from quorate.checkers.specs.explorer.jit import units
 from quorate.checkers.specs.explorer.jit.codegen import FAST, MEDIUM, QUICK, object_code
 from quorate.checkers.specs.explorer.jit.native import BackgroundMediumBuild, compile_quickly
+from quorate.checkers.specs.explorer.queries.shortest_runs import _CountingExpander
+from quorate.checkers.specs.explorer.threads.workers import packed
 from quorate.language.instance import Instance
 from quorate.tests.checkers.specs.explorer.test_jit_tiers import facts, taken_over
 from quorate.tests.depth import sample
@@ -36,7 +40,18 @@ def built(tmp_path, monkeypatch):
     return texts
 
 
+def expansions(native):
+    """The counters, the number of the trap and the successors of the first states."""
+    expander = _CountingExpander(native)
+    states = list(initial_states(native.addresses["initial"], native.words)[0])
+    for state in islice(states, 200):
+        yield list(expander.counts(packed([state]))), expander._trap.value, expander.successors()
+        states += sorted(set(expander.successors()) - set(states))
+
+
 def assert_like_a_whole_module(spec):
+    expected = list(expansions(compile_quickly(spec, once=True)))
+    assert list(expansions(compile_quickly(spec))) == expected
     instance = Instance.from_ir(spec)
     options = {"max_depth": 6, "workers": 1}
     in_units = explore(instance, **options)
