@@ -111,10 +111,10 @@ class ExpressionTranslator(ABC):
                 return self._logic(term, environment)
             case terms.Builtin(name, arguments) if name in TESTS:
                 return TESTS[name](code, *[self.value(part, environment) for part in arguments])
-            case terms.Binding(Binder.EXISTS | Binder.FORALL as binder, bounds, body):
-                choose = self.choices(bounds, environment)
-                quantifier = loops.exists if binder is Binder.EXISTS else loops.for_all
-                return quantifier(code, lambda: self.truth(body, choose()))
+            case terms.Binding(Binder.EXISTS):
+                return self._exists(term, environment, lambda test: test)
+            case terms.Binding(Binder.FORALL):
+                return code.negation(self._exists(term, environment, code.negation))
             case terms.Case():
                 return self.case(term, environment, self.truth, self._either_test)
             case terms.Let() | terms.Call(arguments=[_, *_]) if not is_recursion(term):
@@ -373,6 +373,20 @@ class ExpressionTranslator(ABC):
         constant = self.constants.of(resolved(term, environment).term)
         members = self.value(term, environment) if constant is None else self.code.known(constant)
         return sets.prepared(self.code, members)
+
+    def _exists(
+        self, term: terms.Binding, environment: Environment, wanted: Callable[[Expr], Expr]
+    ) -> Expr:
+        """The condition that the body of a quantifier is as `wanted` for some elements."""
+        code = self.code
+        domains = [self.listed(bound.domain, environment) for bound in term.bounds]
+
+        def write() -> Expr:
+            elements = [sets.drawn(code, domain) for domain in domains]
+            return wanted(self.truth(term.body, self.bound(term.bounds, environment, elements)))
+
+        is_in_order = len(domains) == 1 and ordering.is_drawn_in_order(code, domains[0])
+        return (loops.exists if is_in_order else loops.exists_in_any_order)(code, write)
 
     def choices(
         self, bounds: Sequence[Bound], environment: Environment

@@ -33,9 +33,20 @@ def exists(code: Builder, write: Callable[[], Expr]) -> Expr:
     return _reaches(code, block.statements, test or NO)
 
 
-def for_all(code: Builder, write: Callable[[], Expr]) -> Expr:
-    """True if every way through the code makes its condition true."""
-    return code.negation(exists(code, lambda: code.negation(write())))
+def exists_in_any_order(code: Builder, write: Callable[[], Expr]) -> Expr:
+    """As `exists`, but an error on any way is a trap: another order might meet that way first."""
+    block, test = code.nested(write)
+    applications = find((*block.statements, test), nodes.Apply)
+    if not any(part.op is Op.CHECK for part in applications):
+        return _reaches(code, block.statements, test or NO)
+    found = code.local(BOOL)
+
+    def search() -> Expr:
+        code.assign(found, NO)
+        emit_loop(code, [*block.statements, Require(test or NO), nodes.Bind(found.name, BOOL, YES)])
+        return found
+
+    return code.enclosed(search)
 
 
 def _reaches(code: Builder, statements: Sequence[Stmt], test: Expr) -> Expr:

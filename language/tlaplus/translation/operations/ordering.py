@@ -99,7 +99,8 @@ def _by_results(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     return code.both(code.negation(equal(code, left, right)), is_less)
 
 
-def _is_drawn_in_order(code: Context, members: Symbolic) -> bool:
+def is_drawn_in_order(code: Context, members: Symbolic) -> bool:
+    """True if the elements of a set come up in the `ValueOrder`."""
     element = sets.shape_of(members).element
     if sets.is_space(members):
         return False
@@ -111,7 +112,7 @@ def _is_drawn_in_order(code: Context, members: Symbolic) -> bool:
 def least(code: Context, value: Symbolic, test: Callable[[Symbolic], Expr]) -> Symbolic:
     r"""`CHOOSE x \in value : test(x)`."""
     members = sets.prepared(code, value)
-    is_in_order = _is_drawn_in_order(code, members)
+    is_in_order = is_drawn_in_order(code, members)
     is_missing = code.local(BOOL)
 
     def improve() -> tuple[Local, Symbolic]:
@@ -143,7 +144,7 @@ def in_order(code: Context, value: Symbolic) -> Symbolic:
     """`SetToSeq(value)`, by insertion sort."""
     members = sets.distinct(code, value)
     shape = sequences_of(sets.shape_of(members).element, sets.shape_of(members).size)
-    if _is_drawn_in_order(code, members) or not isinstance(shape, Sequences):
+    if is_drawn_in_order(code, members) or not isinstance(shape, Sequences):
         return sequences.in_any_order(code, members)
     result = Accumulator(code, code.known(()), shape)
     whole = code.converted(result.value, shape)

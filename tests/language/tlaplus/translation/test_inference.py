@@ -121,6 +121,14 @@ def test_comparing_a_typed_model_value_with_another_type_traps(module, test):
     assert list(twins.differences(twins.initial)) == []
 
 
+def test_a_quantifier_finds_an_error_that_only_the_order_of_tlc_meets_first(module):
+    found = r"""\E s \in {"red", "blue"} : s = "blue" \/ Assert(x = 1, "no")"""
+    twins = module(r"x \in 0..1 /\ y = FALSE", rf"x' = x /\ y' = ({found})")
+    twins.translate([])
+    assert [twins.successors(state)["Next"] is ERROR for state in twins.initial] == [True, False]
+    assert list(twins.differences(twins.initial)) == []
+
+
 def test_a_refusal_points_at_the_construct(module):
     twins = module(r"x \in 0..999 /\ y = 0", "x' = x /\\\n  y' = ToString(x)")
     with pytest.raises(SpecErrors, match=r"(?s)`ToString` is compiled only.*y' = ToString"):
