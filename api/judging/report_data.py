@@ -143,6 +143,8 @@ def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> 
         for case in held
         if case.judged.result.engine != PYTHON or not model.classes
     ]
+    if names and not model.classes:  # The first configuration may be one that is meant to fail.
+        model = model.for_instance(names[0])
     names = [entry.name for entry in model.instances if entry.name in names and not entry.violates]
     if not (names and seconds):
         return None

@@ -65,3 +65,10 @@ def test_a_misspelt_string_in_a_log_is_named(quorate, part, meant):
 def test_the_advice_of_a_review_has_no_decorator():
     review = api.review("Fence.tla", time_limit=0.01).evidence
     assert not [kind for kind in FindingKind if "@" in review.advice(kind)]
+
+
+def test_a_report_reviews_the_configuration_that_holds():
+    text = Path("manifest.toml").read_text(encoding="utf-8")
+    change("manifest.toml", text[text.index("[[implementations]]") :], "")
+    (protocol,) = api.report("Fence.tla", out=None, workers=1).evidence.protocols
+    assert protocol.review.instances == ("small",)
