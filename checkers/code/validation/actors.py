@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from itertools import chain
 
 from ....language.instance import Instance
 from ....language.values.core import Node, Value
 from ....language.values.labels import Trap
-from ....language.values.tla import TlaSequence, nodes_of
+from ....language.values.tla import TlaSequence, TlaString, nodes_of
 from ....support.suggestions import suggestion
 from ....traces.display.glossary import RECEIVERS
 from ....traces.formatting import record_fields
@@ -21,13 +22,15 @@ from .untyped import keys_named
 class Actor:
     """The node of an event at the place `where`, and the `peers` that could stand in its place.
 
-    `plain_nodes` are all strings and numbers that are known to be nodes.
+    `plain_nodes` are all strings and numbers that are known to be nodes. `possible_nodes` are the
+    strings of a module that would count as nodes if an event named them.
     """
 
     name: str
     peers: frozenset[Value]
     where: str
     plain_nodes: frozenset[Value]
+    possible_nodes: frozenset[Value]
 
     def takes(self, arguments: Iterable[tuple[str, Value, bool]]) -> bool:
         """True if the first peer among a step's arguments is this node. Raises TraceError.
@@ -45,6 +48,7 @@ class Actor:
             if node in self.peers:
                 return (is_logged and node is argument) or _names(self.name, [node])
             is_node = node.sort.size if isinstance(node, Node) else node in known
+            is_node = is_node or (node in self.possible_nodes and not has_node_parameter)
             if is_node and not (self.peers or is_logged):
                 name = str(plain(node))
                 hint = suggestion(self.name, {name, *map(str, known)}) or f"the step has {name}"
@@ -71,6 +75,8 @@ class NodeDomains:
             *universe.string_sets,
             *ranges,
         ]
+        members = chain(*self._declared, *self._of_variable.values())
+        self._possible = frozenset(value for value in members if isinstance(value, TlaString))
         self._peers: dict[str, frozenset[Value]] = {}
 
     def actor(self, name: str, where: str) -> Actor:
@@ -78,7 +84,7 @@ class NodeDomains:
         if name not in self._peers:
             domains = (*self._declared, *self._of_variable.values())
             self._peers[name] = frozenset().union(*(x for x in domains if _names(name, x)))
-        return Actor(name, self._peers[name], where, self._plain_nodes)
+        return Actor(name, self._peers[name], where, self._plain_nodes, self._possible)
 
     def has_entry(self, variable: str, name: str) -> bool:
         """True if a variable has a value for a node from the start."""

@@ -72,3 +72,20 @@ def test_a_report_reviews_the_configuration_that_holds():
     change("manifest.toml", text[text.index("[[implementations]]") :], "")
     (protocol,) = api.report("Fence.tla", out=None, workers=1).evidence.protocols
     assert protocol.review.instances == ("small",)
+
+
+@pytest.mark.parametrize(("node", "status"), [("north", 0), ("nroth", 2)])
+def test_a_misspelt_node_is_refused_whatever_its_set_is_called(quorate, node, status):
+    lines = [
+        "---- MODULE Gates ----",
+        "VARIABLE open",
+        'Things == {"north", "south"}',
+        "Init == open = [g \\in Things |-> FALSE]",
+        "Open(g) == open' = [open EXCEPT ![g] = TRUE]",
+        "Next == \\E g \\in Things : Open(g)",
+        "====",
+    ]
+    Path("Gates.tla").write_text("\n".join(lines), encoding="utf-8")
+    Path("Gates.cfg").write_text("INIT Init NEXT Next", encoding="utf-8")
+    Path("log").write_text(f'{{"event": "Open", "node": "{node}"}}', encoding="utf-8")
+    assert quorate("validate", "log", "--model", "Gates.tla").status == status
