@@ -211,13 +211,21 @@ class _Translator:
 
     def _body(self, term: Term, frame: Frame, cases: Cases | None = None) -> _Body:
         def write(translator: StepTranslator, body: _Body) -> _Body:
-            end = partial(self._end_step, translator, body)
+            end = partial(
+                self._end_step if cases is None else self._end_fair_step, translator, body
+            )
             environment = partial(_case_environment, translator.code, cases or Cases())
             block, _ = translator.code.nested(lambda: translator.step(term, environment(), end))
             body.statements = tuple(block.statements)
             return body
 
         return self._unit(term, frame, write)
+
+    def _end_fair_step(self, translator: StepTranslator, body: _Body) -> None:
+        for variable in self._module.variables:
+            if translator.assigned(variable.index) is None:
+                raise NotTranslatable(f"the action of this fairness leaves `{variable.name}` open")
+        self._end_step(translator, body)
 
     def _end_step(self, translator: StepTranslator, body: _Body) -> None:
         code = translator.code

@@ -70,6 +70,8 @@ FAIRNESS = (
     r"\A self \in Node : {}_fuel(Act0(self) /\ pc[self] # 1)",
     r"{}_fuel(Next)",
 )
+# If a hidden variable has a node, TLC may count several permutations of one view.
+HIDDEN = {"view": "<<self, fuel>>", "symmetry and view": "<<pc[self], fuel>>"}
 SELF = {"self": ("node",)}
 
 
@@ -124,10 +126,7 @@ class _Writer:
         if index > 0 and shape[0] in ("set", "bag", "map"):
             binder = rf"\E item \in {'' if shape[0] == 'set' else 'DOMAIN '}{name} :"
             scope["item"] = shape[1]
-        conjuncts = [
-            "fuel' = fuel - 1",
-            "last' = <<self, fuel>>" if "view" in self.feature else "last' = last",
-        ]
+        conjuncts = ["fuel' = fuel - 1", f"last' = {HIDDEN.get(self.feature, 'last')}"]
         if self.feature != "constraint":
             conjuncts.insert(0, "fuel > 0")
         if index > 0:

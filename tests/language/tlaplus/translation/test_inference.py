@@ -147,6 +147,8 @@ def test_a_refusal_points_at_the_construct(module):
         r"x' = ENABLED (x' = IF y > 0 THEN Tail(x) ELSE x)",
         r"x' = x /\ PrintT(<<ToString(1000 * y), x[y]>>)",
         r"x' = Print(Head(x), x)",
+        r"""x' = \E s \in {"red", "blue"} : s = "blue" \/ Assert(y > 0, s)""",
+        r"""x' = \E i \in 1..2 : Assert(i # y, "red")""",
     ],
 )
 def test_an_error_counts_even_if_its_value_is_never_used(module, step):
@@ -163,3 +165,15 @@ def test_a_value_that_is_surely_built_is_checked_once(module):
     )
     operators = [part.op for part in find(twins.translate([]).ir, nodes.Apply)]
     assert operators.count(nodes.Op.CHECK) == 1
+
+
+def test_fairness_that_leaves_a_variable_open_is_refused_at_once(tmp_path):
+    lines = [
+        "VARIABLES x, y",
+        r"Spec == x = 0 /\ y = 0 /\ [][x' = 1 /\ y' = 1]_<<x, y>> /\ WF_x(x' = 1)",
+        "Ends == <>(x = 1)",
+    ]
+    cfg = CONSTANTS + "SPECIFICATION Spec PROPERTY Ends"
+    twins = Twins(Source("Open", module_text("Open", lines, ()), cfg).write(tmp_path))
+    with pytest.raises(SpecErrors, match="leaves `y` open"):
+        twins.translate([])
