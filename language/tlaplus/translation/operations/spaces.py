@@ -13,7 +13,7 @@ from ..building.builder import NO, YES, NotTranslatable
 from ..building.context import Accumulator, Context
 from ..building.symbolic import Known, Space, Symbolic
 from ..inference.encoding import type_of
-from ..inference.lattice import LARGEST
+from ..inference.lattice import LARGEST, may_clash
 from ..inference.shapes import (
     BY_NAME,
     NOTHING,
@@ -90,6 +90,14 @@ def _has_domain(code: Context, function: Symbolic, wanted: Symbolic) -> Expr:
     return code.both(same_size, lambda: sets.all_of(code, wanted, partial(has_key, code, function)))
 
 
+def _require_comparable_domain(code: Context, function: Symbolic, wanted: Symbolic) -> None:
+    domain = domain_of(code, function)
+    if may_clash(domain.shape, wanted.shape):
+        same_size = equal(code, sets.size_of(code, domain), sets.size_of(code, wanted))
+        clash = code.both(same_size, partial(sets.have_clash, code, domain, wanted))
+        code.check(code.negation(clash))
+
+
 def product(code: Context, given: Mapping[Value, Symbolic]) -> Space:
     r"""`[a : S, b : T]` or `S \X T`."""
     keys = tuple(sorted(given))
@@ -161,6 +169,7 @@ def function_space(code: Context, domain: Symbolic, results: Symbolic) -> Space:
         shape = Tables(keys.element, values.element)
 
     def test(function: Symbolic) -> Expr:
+        _require_comparable_domain(code, function, domain)
         has_keys = _has_domain(code, function, domain)
         return code.both(has_keys, partial(_maps_to, code, function, results))
 
