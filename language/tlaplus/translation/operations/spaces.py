@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from ....ir.nodes import Expr, Op
+from ....ir.types import BOOL
 from ...core.values import Value
 from ..building import loops
 from ..building.builder import NO, YES, NotTranslatable
@@ -108,6 +109,13 @@ def product(code: Context, given: Mapping[Value, Symbolic]) -> Space:
         def is_inside(key: Value) -> Expr:
             return sets.is_member(code, applied(code, record, code.known(key)), factors[key])
 
+        # As in TLC, it is an error to look for a tuple among records, or the other way round.
+        if keys[0] == 1:
+            is_integer = partial(code.fits, shape=Integers(Extent(-LARGEST - 1, LARGEST)))
+            code.check(sets.all_of(code, domain_of(code, record), is_integer))
+        else:
+            is_empty = partial(equal, code, record, code.known(()))
+            code.check(code.select(BOOL, has_indices(code, record), is_empty, lambda: YES))
         has_fields = _has_domain(code, record, code.known(frozenset(keys)))
         return code.both(has_fields, lambda: code.every(list(factors), is_inside))
 

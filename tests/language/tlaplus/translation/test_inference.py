@@ -147,6 +147,8 @@ def test_a_refusal_points_at_the_construct(module):
         r"x' = ENABLED (x' = IF y > 0 THEN Tail(x) ELSE x)",
         r"x' = x /\ PrintT(<<ToString(1000 * y), x[y]>>)",
         r"x' = Print(Head(x), x)",
+        r"x' = (x \in [val : Nat])",
+        r"x' = ((IF y = 0 THEN [val |-> 1] ELSE x) \in Nat \X Nat)",
         r"""x' = (x \in [{"red"} -> Nat])""",
         r"""x' = \E s \in {"red", "blue"} : s = "blue" \/ Assert(y > 0, s)""",
         r"""x' = \E i \in 1..2 : Assert(i # y, "red")""",
