@@ -122,7 +122,8 @@ class CPythonStateSearch:
         self._labels: list[Label | None] = []
         self._of_states = self._of(PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
         self._of_steps = self._of(PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
-        self._only_states = not (graph or self._of_steps or self.refinements)
+        judges_steps = self._of_steps or self.refinements or machine.action_constraint
+        self._only_states = not (graph or judges_steps)
         self._abstractions = {name: machine.tracker(name) for name in self.refinements}
         self._images: list[Images] = []
         self._free = free_memory()

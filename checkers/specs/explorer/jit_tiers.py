@@ -45,7 +45,8 @@ class JitTierUpgrade:
     """Fast code for a check under way. Call it now and then; `close` it in the end."""
 
     def __init__(self, compiled: CompiledCheck) -> None:
-        self._compiled = compiled  # keeps the code alive that it gave
+        self._compiled = compiled
+        self._first = compiled  # keeps its code alive, and the ids in `_made` from being reused
         specs = (compiled.native, *compiled.abstract)
         self._todo = [spec for spec in specs if spec.level < FAST]
         self._made: dict[int, NativeSpec] = {}

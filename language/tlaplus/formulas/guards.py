@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import cache
+
 from ..core import terms
 from ..core.terms import Binder, Builtin, Term
 from ..core.uses import Uses, UseTable
@@ -26,6 +28,7 @@ def is_switched_off(action: Term, evaluator: Evaluator) -> bool:
         except EvaluationError:
             return None
 
+    @cache  # Definitions that call each other twice have exponentially many ways.
     def is_false(term: Term, scopes: tuple[terms.Let, ...]) -> bool:
         if value_of(term, scopes) is FALSE:
             return True

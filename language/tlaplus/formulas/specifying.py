@@ -179,9 +179,8 @@ class _Reader:
             return self._taken_apart(module.specification)
         if module.init and module.next:
             return call_of(module.init), call_of(module.next)
-        for named in filter(
-            None, (module.init, module.next, *module.invariants, *module.properties)
-        ):
+        formulas = module.init, module.next, *module.invariants, *module.properties
+        if named := next(filter(None, formulas), None):
             message = f"the configuration names {named.name}, but no behaviour"
             raise _error(Code.DECLARATION, message, named.span, _ONE_BEHAVIOUR)
         if module.variables:

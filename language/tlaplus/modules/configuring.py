@@ -63,9 +63,8 @@ def apply_assignments(resolution: Resolution, assignments: Sequence[Assignment])
             else:
                 definition.body = terms.Literal(entry.value, entry.span)
             definition.library = ""
-    if missing := [
-        constant for constant in resolution.constants.values() if constant not in tables
-    ]:
+    missing = [constant for constant in resolution.constants.values() if constant not in tables]
+    if missing:
         raise SpecErrors([_without_value(constant) for constant in missing])
 
 

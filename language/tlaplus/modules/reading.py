@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import linecache
 import os
 from collections.abc import Iterable, Mapping
 from functools import partial
@@ -80,7 +81,10 @@ def _no_configuration(path: Path) -> SpecErrors:
 
 def _setting(name: str, text: str) -> Assignment:
     entry = f"{name} {text}" if text.lstrip().startswith("<-") else f"{name} = {text}"
-    return parse_assignment(entry, f"<value of {name}>")
+    file = f"<value of {name}>"
+    # A diagnostic finds the line for its caret there.
+    linecache.cache[file] = len(entry), None, entry.splitlines(keepends=True), file
+    return parse_assignment(entry, file)
 
 
 def _overridden(written: list[Assignment], settings: list[Assignment]) -> list[Assignment]:

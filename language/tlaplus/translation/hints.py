@@ -13,7 +13,7 @@ class Hints:
     """The `states` have to fit the types.
 
     Recursion is unfolded `depth` levels more than its arguments suggest. Numbers and collections
-    that may grow get their room doubled `slack` times.
+    that may grow get their capacity doubled `slack` times.
     """
 
     states: Collection[State] = ()

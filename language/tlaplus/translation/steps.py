@@ -200,20 +200,42 @@ class StepTranslator(ExpressionTranslator):
         from_way(0)
 
     def _for_all(self, term: terms.Binding, environment: Environment, rest: Rest) -> None:
-        r"""A test if it can be one. A `\A` that assigns is a conjunction."""
+        r"""A test if it can be one, and otherwise a conjunction."""
         code = self.code
-        try:
-            code.require(code.enclosed(partial(self.truth, term, environment)))
-        except _Unassigned:
-            domains = [self.listed(bound.domain, environment) for bound in term.bounds]
-            columns = [code.order.sorted(s.value) for s in domains if isinstance(s, Known)]
-            if len(columns) < len(domains):
-                raise
-            rows = ([code.known(value) for value in row] for row in product(*columns))
-            scopes = [self.bound(term.bounds, environment, row) for row in rows]
-            _in_turn([partial(self.step, term.body, scope) for scope in scopes], rest)
+        if self._asserts_in_alternative(term.body):
+            refusal = NotTranslatable(r"this `\A` over a varying set asserts in an alternative")
         else:
-            rest()
+            try:
+                code.require(code.enclosed(partial(self.truth, term, environment)))
+            except _Unassigned as unassigned:
+                refusal = unassigned
+            else:
+                rest()
+                return
+        domains = [self.listed(bound.domain, environment) for bound in term.bounds]
+        columns = [code.order.sorted(s.value) for s in domains if isinstance(s, Known)]
+        if len(columns) < len(domains):
+            raise refusal
+        rows = ([code.known(value) for value in row] for row in product(*columns))
+        scopes = [self.bound(term.bounds, environment, row) for row in rows]
+        _in_turn([partial(self.step, term.body, scope) for scope in scopes], rest)
+
+    def _asserts_in_alternative(self, term: Term) -> bool:
+        """True if a test could miss an assertion, since it stops at the first true alternative."""
+        seen: set[Term] = set()
+        waiting = [term]
+        while waiting:
+            part = waiting.pop()
+            if part in seen or not self.constants.uses.of(part).has_assertion:
+                continue
+            seen.add(part)
+            match part:
+                case terms.Builtin("\\/", (_, _, *_)) | terms.Binding(Binder.EXISTS):
+                    return True
+                case terms.Call(definition):
+                    waiting.append(definition.body)
+            waiting += terms.subterms(part)
+        return False
 
 
 def _in_turn(parts: Sequence[Callable[[Rest], None]], rest: Rest) -> None:

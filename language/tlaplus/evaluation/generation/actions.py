@@ -185,9 +185,8 @@ class ActionWriter(ExpressionWriter):
                 with self._solutions(action, scope) as inner:
                     self._if_changed(subscript, inner, emit)
             case terms.Builtin(r"\cdot", (first, second)):
-                with self._solutions(
-                    first, scope.shifted(scope.phase, scope.state, "BLANK")
-                ) as mid:
+                start = scope.shifted(scope.phase, scope.state, "BLANK")
+                with self._solutions(first, start) as mid:
                     self.action(second, scope.shifted(Phase.NEXT, mid.after, scope.after), emit)
             case terms.Builtin(r"\in", (left, values)):
                 self._choice(left, values, scope, emit)

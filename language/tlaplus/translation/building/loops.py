@@ -19,7 +19,7 @@ from ....ir.walk import find, locals_bound, locals_read, mapped, statements_of
 from ..inference.encoding import shared
 from .builder import NO, YES, Builder, after
 
-_MOST_ROUNDS = 1 << 16  # of a comprehension that needs room for the result of each
+_MOST_ROUNDS = 1 << 16  # of a comprehension that needs capacity for the result of each
 
 
 def all_values(code: Builder, kind: Type) -> Expr:
@@ -122,18 +122,18 @@ def collect(code: Builder, kind: Type, write: Callable[[], Expr]) -> Expr:
     if element is None:
         emit_loop(code, block.statements)
         return code.apply(kind, Op.SET)
-    roomy = with_room(kind, most_rounds(block.statements))
-    if roomy is kind or most_rounds(block.statements) <= _MOST_ROUNDS:
-        return code.coerced(_folded(code, roomy, Fold.SET, block.statements, element), kind)
+    wider = with_capacity(kind, most_rounds(block.statements))
+    if wider is kind or most_rounds(block.statements) <= _MOST_ROUNDS:
+        return code.coerced(_folded(code, wider, Fold.SET, block.statements, element), kind)
     found = code.local(kind)
     single = code.apply(shared(types.SetType(kind.element, 1)), Op.SET, element)
-    larger = code.apply(with_room(kind, max_size(kind) + 1), Op.UNION, found, single)
+    larger = code.apply(with_capacity(kind, max_size(kind) + 1), Op.UNION, found, single)
     code.assign(found, code.apply(kind, Op.SET))
     emit_loop(code, [*block.statements, nodes.Bind(found.name, kind, code.coerced(larger, kind))])
     return found
 
 
-def with_room(kind: types.SetType, elements: int) -> types.SetType:
+def with_capacity(kind: types.SetType, elements: int) -> types.SetType:
     """A type of sets that can take so many elements, which need not be distinct."""
     if min(elements, types.cardinality(kind.element)) <= max_size(kind):
         return kind

@@ -255,24 +255,24 @@ def _with_extents(shape: Shape, of_number: _Change, of_size: _Change) -> Shape:
 
 @cache
 def widened(shape: Shape, slack: int) -> Shape:
-    """The shape for a variable: its sure bounds, and spare room where values may exceed them."""
+    """The shape for a variable: its sure bounds, and slack where values may exceed them."""
 
     def of_number(extent: Extent) -> Extent:
         low, high = sure = extent.sure or extent[:2]
-        if extent.has_spare_room or sure == extent[:2]:
+        if extent.has_slack or sure == extent[:2]:
             return extent._replace(low=low, high=high, sure=(low, high))
         if extent.low < low:  # A number that is decremented usually ends at zero.
             low = max(-LARGEST - 1, (min(low, 0) << slack + 1) - slack)
         if extent.high > high or slack:
             high = min(LARGEST, low + (1 << (high - low + 1).bit_length() + slack) - 1)
-        return Extent(low, high, (low, high), has_spare_room=(low, high) != sure)
+        return Extent(low, high, (low, high), has_slack=(low, high) != sure)
 
     def of_size(size: Extent) -> Extent:
         most = size.sure[1] if size.sure else min(size.high, _UNSEEN_SIZE)
-        if size.has_spare_room or size.sure == size[:2]:
+        if size.has_slack or size.sure == size[:2]:
             return size._replace(high=most, sure=(0, most))
         most = (most + 1 + most // 3) << slack
-        return Extent(0, most, (0, most), has_spare_room=True)
+        return Extent(0, most, (0, most), has_slack=True)
 
     return _with_extents(shape, of_number, of_size)
 

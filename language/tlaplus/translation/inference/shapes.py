@@ -42,13 +42,13 @@ class Extent(NamedTuple):
     """The bounds of a number or a size.
 
     Arithmetic would widen the bounds of a variable for ever. So only the `sure` part, which comes
-    from constants and hints, reaches a variable, and the rest gives it spare room once.
+    from constants and hints, reaches a variable, and the rest gives it slack once.
     """
 
     low: int
     high: int
     sure: tuple[int, int] | None = None
-    has_spare_room: bool = False
+    has_slack: bool = False
 
     @classmethod
     def exactly(cls, low: int, high: int) -> Extent:
@@ -60,13 +60,13 @@ class Extent(NamedTuple):
         sure = self.sure or other.sure
         if self.sure and other.sure:
             sure = min(self.sure[0], other.sure[0]), max(self.sure[1], other.sure[1])
-        has_spare_room = self.has_spare_room or other.has_spare_room
-        return Extent(min(self.low, other.low), max(self.high, other.high), sure, has_spare_room)
+        has_slack = self.has_slack or other.has_slack
+        return Extent(min(self.low, other.low), max(self.high, other.high), sure, has_slack)
 
     def up_to(self, high: int) -> Extent:
         """The bounds of a size, with another upper end."""
         sure = None if self.sure is None else (0, max(0, min(high, self.sure[1])))
-        return Extent(0, high, sure, self.has_spare_room)
+        return Extent(0, high, sure, self.has_slack)
 
     def plus(self, other: Extent) -> Extent:
         """The size of two collections together."""

@@ -96,12 +96,12 @@ class Converter(Context):
         match value:
             case Listed(_, elements):
                 items = [self.converted(element, shape.element) for element in elements]
-                roomy = loops.with_room(kind, len(items))
-                return self.coerced(self.apply(roomy, Op.SET, *items), kind)
+                wider = loops.with_capacity(kind, len(items))
+                return self.coerced(self.apply(wider, Op.SET, *items), kind)
             case United(_, left, right):
                 parts = [self.converted(part, shape) for part in (left, right)]
-                roomy = loops.with_room(kind, 2 * shape.size.high)
-                return self.coerced(self.apply(roomy, Op.UNION, *parts), kind)
+                wider = loops.with_capacity(kind, 2 * shape.size.high)
+                return self.coerced(self.apply(wider, Op.UNION, *parts), kind)
             case Restricted(_, left, right) if _are_bits(shape, left, right):
                 op = Op.INTERSECTION if value.is_intersection else Op.DIFFERENCE
                 return self.apply(kind, op, *(self.converted(s, shape) for s in (left, right)))

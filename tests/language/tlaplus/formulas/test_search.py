@@ -151,3 +151,27 @@ def test_a_violation_is_not_hidden_by_an_error_that_follows_from_it(search):
     text = COUNTER + "TypeOK == x < 3  I == <<1, 1, 1>>[x + 1] = 1"
     result = search(text, BOUNDED + "INVARIANTS TypeOK I")
     assert [violation.property for violation in result.violations] == ["TypeOK"]
+
+
+RING = r"""
+VARIABLE x
+Next == x' = (x + 1) % 3
+Spec == x = 0 /\ [][Next]_x /\ WF_x(Next)
+Rises == x' > x
+Moves == x' # x
+Fails == <<TRUE, TRUE>>[x']
+Returns == []<>(x = 0)
+"""
+
+
+@pytest.mark.parametrize(("name", "cuts"), [("Rises", True), ("Moves", False)])
+def test_an_action_constraint_also_cuts_steps_to_known_states(search, name, cuts):
+    cfg = f"SPECIFICATION Spec ACTION_CONSTRAINT {name}"
+    assert (OmissionKind.CONSTRAINT in kinds(search(RING, cfg))) == cuts
+    progress = search(RING, f"{cfg} PROPERTY Returns")
+    assert progress.verdict.value == ("inconclusive" if cuts else "holds")
+
+
+def test_an_action_constraint_can_fail_on_a_step_to_a_known_state(search):
+    (entry,) = failures_of(search(RING, "SPECIFICATION Spec ACTION_CONSTRAINT Fails"))
+    assert entry["line"] == 7

@@ -249,3 +249,9 @@ def test_the_public_examples_are_read():
             except SpecErrors as errors:
                 refusals += errors.diagnostics
     assert refusals == []
+
+
+def test_a_mistake_in_an_override_has_a_caret(tmp_path):
+    with pytest.raises(SpecErrors) as raised:
+        read(tmp_path, "CONSTANT N", overrides={"N": "{1 2}"})
+    assert "1 | N = {1 2}\n  |        ^" in str(raised.value)

@@ -51,7 +51,7 @@ def test_shapes_need_no_hints(module, start, step):
     assert list(twins.differences(visited)) == []
 
 
-def test_a_number_beyond_its_room_traps_until_a_hint_shows_it(module):
+def test_a_number_beyond_its_range_traps_until_a_hint_shows_it(module):
     twins = module(r"x = 0 /\ y = 0", r"x' = x + 100 * y /\ y' = 1 - y")
     assert not twins.translate([(0, 0), (1, 1)]).admits((101, 0))
     assert list(twins.differences([(1, 1)])) == [("Next", (1, 1), [(101, 0)], ERROR)]
@@ -104,7 +104,14 @@ def test_enabled_under_a_prime_begins_in_the_next_state(module):
 
 
 @pytest.mark.parametrize(
-    "guard", [r'\E i \in 0..1 : Assert(i = x, "no")', r'x = 0 \/ Assert(x = 1, "no")']
+    "guard",
+    [
+        r'\E i \in 0..1 : Assert(i = x, "no")',
+        r'x = 0 \/ Assert(x = 1, "no")',
+        r'\A i \in 0..1 : x = 0 \/ Assert(x = i, "no")',
+        r'LET Some == \E j \in 0..1 : Assert(j = x, "no") IN \A i \in 0..1 : Some',
+        r'\A i \in x..1 : Assert(i = x, "no")',
+    ],
 )
 def test_every_case_of_an_action_reaches_its_assertion(module, guard):
     twins = module(r"x = 0 /\ y = 0", rf"({guard}) /\ x' = 1 /\ y' = y")
