@@ -95,7 +95,8 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     if result.unfinished:
         yield heading("Not finished")
         yield from _listed(list(result.unfinished), every=verbose)
-        if FindingKind.VIOLATED not in result.by_kind:  # More time would not get past that.
+        is_blocked = FindingKind.VIOLATED in result.by_kind  # More time would not get past that.
+        if not is_blocked and result.unfinished != result.undecidable:
             yield "  → Raise --time-limit, or choose an --instance."
 
 

@@ -208,6 +208,7 @@ class ReviewResult:
     3. `unfinished` says what there was no time for, or what could not be done.
     4. `nearby` has the checks in larger instances, and with faults that no instance switches on.
     5. `random_runs` has the searches at far larger sizes that found nothing.
+    6. `undecidable` has the entries of `unfinished` that more time would not settle.
     """
 
     model: str
@@ -219,6 +220,7 @@ class ReviewResult:
     interrupted: bool = False
     nearby: tuple[NearbyCheck, ...] = ()
     random_runs: tuple[RandomRunsCheck, ...] = ()
+    undecidable: tuple[str, ...] = ()
 
     def advice(self, kind: FindingKind) -> str:
         """The thing to do about some findings, in the language of the spec."""

@@ -491,16 +491,17 @@ class InstanceReviewer:
             return sorted(with_capacity(other, search, effort.seconds).violated)
         return []
 
-    def differs(self, parameters: Parameters, effort: CheckBudget) -> bool:
+    def differs(self, parameters: Parameters, effort: CheckBudget) -> bool | Limit:
         """True if other parameters change a claim, a state or a count of steps.
 
+        It is `Limit.METHOD` if the counts are equal, and there is no IR to compare the claims.
         Raises LimitReached if there is no answer within the limits.
         """
         ours, theirs = self._instance, self._built(parameters, self._case.flaws)
         if theirs is not None and self._variants:
             self._counts = self._counts or self._counted(ours, effort)
             if self._counts == self._counted(theirs, effort):
-                raise LimitReached("without IR, the claims cannot be compared", Limit.METHOD)
+                return Limit.METHOD
             return True
         if theirs is None or theirs.ir == ours.ir:
             return False

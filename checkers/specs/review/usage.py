@@ -10,6 +10,7 @@ from ....language.declare.processes import ALL_ENDED
 from ....language.inspection import CoverPoint, Site
 from ....language.ir.nodes import SourceSpan
 from ....support.files import from_here
+from ....support.limits import Limit
 from ..mutation.sites import place_of
 from .claims import ClaimStrengthReview
 from .inputs import ReviewedParameter
@@ -35,6 +36,7 @@ class UnusedSpecPartFinder:
     findings: list[ReviewFinding] = field(default_factory=list)
     _undone: list[str] = field(default_factory=lambda: [_COMBINATIONS, _COVERAGE])
     _judged: set[str] = field(default_factory=set)  # parameters
+    _with_same_counts: list[str] = field(default_factory=list)
 
     @property
     def _own(self) -> dict[str, ReviewedParameter]:
@@ -45,6 +47,11 @@ class UnusedSpecPartFinder:
         """The questions that are open."""
         left = [name for name in self._own if name not in self._judged]
         return [*self._undone, *([f"the effect of {', '.join(left)}"] if left else [])]
+
+    def undecidable(self) -> list[str]:
+        """The further questions, which more time would not answer."""
+        why = "a neighbouring value changes no count, but may change a claim"
+        return [f"the effect of {name}: {why}" for name in self._with_same_counts]
 
     def combinations(self) -> Iterator[None]:
         """Find the options that no instance combines, although the spec allows it."""
@@ -112,7 +119,9 @@ class UnusedSpecPartFinder:
                 tried |= {option.name} if effects else set()
                 if effects and effects[-1] is not False:
                     del todo[option.name]
-                    if effects[-1]:
+                    if effects[-1] is Limit.METHOD:
+                        self._with_same_counts.append(option.name)
+                    if effects[-1] is not None:
                         self._judged.add(option.name)
         for name, option in todo.items():
             self._judged.add(name)
@@ -123,7 +132,7 @@ class UnusedSpecPartFinder:
 
     def _effects(
         self, claims: ClaimStrengthReview, option: ReviewedParameter
-    ) -> Iterator[bool | None]:
+    ) -> Iterator[bool | Limit | None]:
         """Try the values that the spec allows, up to one with an effect or without an answer."""
         case = claims.case
         for value in option.neighbours(case.parameters[option.name]):

@@ -81,7 +81,10 @@ def test_a_review_tells_tested_claims_from_empty_ones() -> None:
 
 def test_a_review_finds_a_claim_that_no_mutant_violates() -> None:
     model = turns("INIT Init NEXT Printing INVARIANT Trivial")
-    assert api.review(model, time_limit=600).evidence.claims(ClaimStrength.EMPTY) == ["Trivial"]
+    review = api.review(model, time_limit=600).evidence
+    assert review.claims(ClaimStrength.EMPTY) == ["Trivial"]
+    assert "the effect of Careful" in "".join(review.undecidable)
+    assert review.unfinished == review.undecidable
 
 
 @pytest.mark.parametrize(("claim", "is_reached"), [("Second", True), ("Vacuous", False)])
