@@ -19,8 +19,6 @@ from ....ir.walk import find, locals_bound, locals_read, mapped, statements_of
 from ..inference.encoding import shared
 from .builder import NO, YES, Builder, after
 
-_MOST_ROUNDS = 1 << 16  # of a comprehension that needs capacity for the result of each
-
 
 def all_values(code: Builder, kind: Type) -> Expr:
     """The set of all values of a type."""
@@ -123,14 +121,10 @@ def collect(code: Builder, kind: Type, write: Callable[[], Expr]) -> Expr:
         emit_loop(code, block.statements)
         return code.apply(kind, Op.SET)
     wider = with_capacity(kind, most_rounds(block.statements))
-    if wider is kind or most_rounds(block.statements) <= _MOST_ROUNDS:
-        return code.coerced(_folded(code, wider, Fold.SET, block.statements, element), kind)
-    found = code.local(kind)
-    single = code.apply(shared(types.SetType(kind.element, 1)), Op.SET, element)
-    larger = code.apply(with_capacity(kind, max_size(kind) + 1), Op.UNION, found, single)
-    code.assign(found, code.apply(kind, Op.SET))
-    emit_loop(code, [*block.statements, nodes.Bind(found.name, kind, code.coerced(larger, kind))])
-    return found
+    elements = _folded(code, wider, Fold.SET, block.statements, element)
+    if isinstance(elements, nodes.Do):  # The explorer fills the narrower type if it sees both.
+        return after(elements.body, code.coerced(elements.result, kind))
+    return code.coerced(elements, kind)
 
 
 def with_capacity(kind: types.SetType, elements: int) -> types.SetType:
