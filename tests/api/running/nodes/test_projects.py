@@ -129,7 +129,7 @@ def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
 def test_bisect_refuses_nodes_at_the_first_version(project, monkeypatch):
     extend_manifest(entry("Expires", 'package = "counts"'))
     monkeypatch.setattr("quorate.api.functions.bisect.versions", lambda _: ["1", "2", "3"])
-    monkeypatch.setattr("quorate.api.catalog.registry.installed", lambda *_: Path.cwd())
+    monkeypatch.setattr("quorate.api.catalog.model.installed", lambda *_: Path.cwd())
     (found,) = api.check("tally", flaws=["expires"]).counterexamples
     with pytest.raises(UsageError, match="has free nodes, but `bisect`"):
         api.bisect(found, package="counts")
