@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
+from math import ceil
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -75,6 +76,12 @@ class CheckLimits:
     operator: bool = False
     at_random: bool = False
     """If CPython has to take over, it takes random runs too."""
+
+    def within(self, deadline: Deadline) -> CheckLimits:
+        """The limits of a further search, which gets the time that is left."""
+        if self.time_limit is None:
+            return self
+        return replace(self, time_limit=min(self.time_limit, max(1, ceil(deadline.remaining))))
 
     def given(self, *names: str) -> dict[str, object]:
         """The values of those of these fields that are set, by the names of their options."""

@@ -18,6 +18,7 @@ from ....language.translated import TranslatableInstance, TranslatedInstance
 from ....support.errors import UsageError
 from ....support.escaping import plain
 from ....support.files import from_here
+from ....support.limits import Deadline
 from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import doing, progress_meter
@@ -71,9 +72,11 @@ class OutlineCheck:
         elif self._compiled is None:
             with suppress(_PilotEnds):
                 return self._piloted()
+        deadline = Deadline(self.limits.time_limit)
         outcome = self._compiled_result(self._compiled) if self._compiled else None
         if isinstance(outcome, CheckResult):
             return outcome
+        self.limits = self.limits.within(deadline)
         return replace(self._plain(), second_opinion=outcome)
 
     def _piloted(self) -> CheckResult:

@@ -88,13 +88,14 @@ class CompiledSearch:
         if not (progress and ir.trusts_symmetry):
             return self._run(settings, limits)
         others = tuple(name for name in self._names if name not in progress)
+        deadline = Deadline(limits.time_limit)
         safety = self._run(replace(settings, properties=others), limits)
         if safety.verdict is not Verdict.HOLDS:
             return results.left_open(safety, progress, "")
         ir = self.compiled.ir
         settings = replace(settings, properties=progress, symmetry=False, deadlock=False)
         limits = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
-        whole = self._run(settings, limits)
+        whole = self._run(settings, limits.within(deadline))
         if self.compiled.ir is not ir:
             safety = replace(safety, shortest_runs=())  # Their states have the earlier types.
         return results.with_progress(safety, whole, progress)
