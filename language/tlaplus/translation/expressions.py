@@ -99,7 +99,9 @@ class ExpressionTranslator(ABC):
                 return self._except(term, environment, term.path, function)
             case terms.Case():
                 return self.case(term, environment, self.value, code.branch)
-        return self.inlined(term, environment, self.value)
+        value = self.inlined(term, environment, self.value)
+        # Each use of an unbuilt result would copy all the levels below it.
+        return code.built(value) if is_recursion(term) and not sets.is_space(value) else value
 
     def truth(self, term: Term, environment: Environment) -> Expr:
         """The condition that a term, which has to be Boolean, is true."""

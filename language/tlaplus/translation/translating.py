@@ -190,7 +190,9 @@ class _Translator:
         translator = StepTranslator(code, self._constants, read, frame, guesses[0])
         try:
             result = write(translator, body)
-            most = _USUAL_NODES if translator.has_guessed and guesses[1:] else _MOST_NODES
+            # Once a recursion has proved too shallow, a smaller guess would undo the hint.
+            may_save = translator.has_guessed and guesses[1:] and not self._hints.depth
+            most = _USUAL_NODES if may_save else _MOST_NODES
             if next(islice(parts_of(body.statements or result), most, None), None):
                 raise TooLarge
             return result
