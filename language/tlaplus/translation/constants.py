@@ -73,8 +73,6 @@ class Constants:
             (tuple(row[at] for at in varying), self.result(term, row)) for row in product(*columns)
         )
         table = function_of((key, result) for key, result in rows if result is not None)
-        if not table:
-            return None
         return applied(code, code.known(table), code.record(dict(enumerate(varying.values(), 1))))
 
 
