@@ -5,6 +5,7 @@ import pytest
 from quorate.api import check
 from quorate.benchmarks.tlaplus.agreement import Agreement, compared
 from quorate.benchmarks.tlaplus.commands import answer_of_quorate
+from quorate.benchmarks.tlaplus.models import Outcome
 from quorate.tests.depth import by_depth
 from quorate.tests.language.tlaplus.generated import encodings, oracle
 from quorate.tests.language.tlaplus.generated.expressions import (
@@ -90,6 +91,9 @@ def test_specs_have_the_answers_of_tlc(batch, tmp_path, monkeypatch):
     if community:
         sources += [encodings.spec(batch * size + at) for at in range(size)]
     answers = list(zip(sources, oracle.answers_by_tlc(sources), strict=True))
+    # TLC 2.15 refuses a temporal formula that calls a recursive operator.
+    answers = [pair for pair in answers if pair[1].outcome is not Outcome.REFUSED]
+    assert len(answers) >= len(sources) - 2
     for source, expected in answers:
         assert_same_answer(source, expected, tmp_path)
     assert_same_answers_compiled(answers, tmp_path, monkeypatch)
