@@ -178,7 +178,7 @@ class ConformanceReport:
             inputs=inputs_of(self.model, self.settings, self.parameters, self.command),
             against=self.asked.against,
             verdict=result.agreement,
-            result=replace(result, divergences=(), groups=(), overlaps=overlaps),
+            result=replace(result, divergences=(), groups=(), tolerated=(), overlaps=overlaps),
             omissions=self.omissions,
             divergences=len(result.divergences),
             groups=tuple(map(self._group, range(len(result.groups)))),
@@ -285,12 +285,17 @@ def run(
     traces = {str(number): group.trace for number, group in enumerate(groups)}
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
+    tolerated = []
+    for group in result.tolerated:
+        kept, unsaved = _saved_doubt(model, chosen, asked, group, command, trace_dir)
+        tolerated.append(kept)
+        problem = problem or unsaved
     report = ConformanceReport(
         model=model,
         settings=settings,
         asked=asked,
         parameters=parameters,
-        result=replace(result, groups=groups),
+        result=replace(result, groups=groups, tolerated=tuple(tolerated)),
         saved=places,
         command=command,
         instance=instance,
@@ -300,6 +305,38 @@ def run(
         seconds=clock.elapsed,
     )
     return report, problem
+
+
+def _saved_doubt(
+    model: Model,
+    chosen: Sequence[ChosenInstance],
+    asked: ConformRequest,
+    group: DivergenceGroup,
+    command: str,
+    trace_dir: Path | None,
+) -> tuple[DivergenceGroup, str]:
+    """Save the trace of a tolerated finding, and name it in its doubt. Return any problem too."""
+    assert group.doubt is not None
+    parameters = group.trace.meta.parameters
+    for small in chosen:
+        instance = small.explored.graph.instance
+        if stored(instance.parameters) == parameters:
+            settings = small.settings
+            break
+    else:
+        settings = replace(chosen[0].settings, parameters=parameters, entry=None)
+        instance = _family(model, chosen).make(parameters)
+    trace = sign(group.trace, model, settings, parameters, command)
+    action = group.first.label.action if group.first.label else "start"
+    what = f"{action}.{group.doubt.kind.name.lower()}".replace("_", "-")
+    name = file_name(model, settings, parameters, what, ENGINE)
+    folder = trace_dir or DEFAULT_TRACE_DIR
+    saved, problem = save({name: trace}, {name: name}, lambda _: instance, folder)
+    doubt = group.doubt
+    if name in saved:
+        advice = f"see `{replay_command(saved[name], model.name, asked.against)}`"
+        doubt = replace(doubt, detail="; ".join(filter(None, (doubt.detail, advice))))
+    return replace(group, trace=trace, doubt=doubt), problem
 
 
 def _campaign(

@@ -110,7 +110,8 @@ class DivergenceGroup:
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
     comes after its last state. If steps overlapped, `race` has their delays and their table,
-    and `shown` is the code's state in place of the trace's last.
+    and `shown` is the code's state in place of the trace's last. A finding that only a strict
+    project takes for a failure has the `doubt` that stands for it in others.
     """
 
     first: Divergence
@@ -118,6 +119,7 @@ class DivergenceGroup:
     trace: Trace
     race: Interleaving | None = None
     shown: Named | None = field(default=None, compare=False, repr=False)
+    doubt: Omission | None = None
 
 
 @dataclass(frozen=True)
@@ -235,6 +237,7 @@ class Conformance:
     18. `larger` is None unless that stage ran.
     19. `crash_points` counts the crashes of the stage `crashes` by the kind of their point.
     20. `lost_answers` counts the commits whose answer was lost in that stage.
+    21. `tolerated` has the findings that are only doubts, since the project is not strict.
     """
 
     cover: CoverageGoal
@@ -277,6 +280,7 @@ class Conformance:
     early: tuple[str, ...] = ()
     crash_points: Mapping[str, int] = field(default_factory=dict)
     lost_answers: int = 0
+    tolerated: tuple[DivergenceGroup, ...] = ()
 
     @property
     def tried(self) -> str:
@@ -334,6 +338,7 @@ class Conformance:
 
     def omissions(self, *, beyond: bool) -> Iterator[Omission]:
         """List the limits and doubts. `beyond` is true if forbidden steps were to be tried."""
+        yield from (group.doubt for group in self.tolerated if group.doubt)
         undecided = list(self._undecided())
         if self.sessions or not undecided:  # Otherwise nothing was asked of `project`.
             yield from OmissionKind.HIDDEN_STATE.each(self.never_shown)

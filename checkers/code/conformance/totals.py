@@ -27,7 +27,7 @@ _ADDED = (
     "bounded",
     "tears",
 )
-_JOINED = "divergences", "groups", "instances"
+_JOINED = "divergences", "groups", "tolerated", "instances"
 
 
 def total(parts: Sequence[Conformance]) -> Conformance:
