@@ -27,7 +27,9 @@ class CiConfiguration:
     includes instances with `fast = false`. `workers` defaults to the number of processors.
     `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
-    `stages` and `seed` are those of the campaigns on code.
+    `stages` and `seed` are those of the campaigns on code. With `strict`, a missing guard or a
+    wrong result fails, and any other doubt that no manifest accepts keeps the project from passing.
+    None leaves that to the `pyproject.toml` above each manifest.
     """
 
     manifests: tuple[str, ...]
@@ -40,6 +42,7 @@ class CiConfiguration:
     code_time: int = 60
     stages: tuple[str, ...] | None = None
     seed: int = 0
+    strict: bool | None = None
 
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""
@@ -79,13 +82,29 @@ def configuration_file(given: Path | None) -> Path:
 
 def configured(file: Path) -> CiConfiguration | None:
     """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
+    own = _settings(file)
+    return None if own is None else own.decoded(CiConfiguration)
+
+
+def strictness_in(file: Path) -> bool | None:
+    """The value of `strict` in a file, or None if it has no settings of Quorate.
+
+    A mistake in another key is left to the commands that read it. Raises ManifestError.
+    """
+    if not os.path.isfile(file) or "quorate" not in toml.text_of(file, ManifestError):
+        return None
+    own = _settings(file)
+    return None if own is None else bool(own.table().take("strict", bool, False))
+
+
+def _settings(file: Path) -> toml.TomlEntry | None:
     own = toml.read(file, ManifestError)
     if file.name == PROJECT or "tool" in own.value:
         for key in ("tool", "quorate"):
             own = own.table().entry(key, None)
             if not isinstance(own.value, dict):
                 return None
-    return own.decoded(CiConfiguration)
+    return own
 
 
 def _nearest() -> Path:

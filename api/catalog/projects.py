@@ -8,10 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ...support.errors import UsageError
+from ...support.installation import ROOT
 from .built_in import manifests_in
-from .configuration import configured, manifests_of
+from .configuration import CiConfiguration, configured, manifests_of, strictness_in
 from .loading import PROJECT
 from .manifest import Manifest, ManifestError, describes_a_model, load
+from .model import Model
 
 
 @dataclass
@@ -64,3 +66,28 @@ def _nearest(folder: Path, name: str) -> Path | None:
         if (place / name).is_file():
             return Path(os.path.relpath(place / name))
     return None
+
+
+def is_strict(model: Model | Manifest, configuration: CiConfiguration | None = None) -> bool:
+    """Return True if the strict rules apply to a model. Raises ManifestError.
+
+    A `configuration` that has the key decides. Otherwise the nearest `[tool.quorate]` does, at or
+    above the model's files, or else at or above the current folder.
+    """
+    if configuration is not None and configuration.strict is not None:
+        return configuration.strict
+    for folder in (*_own_folder(model), Path.cwd()):
+        for place in (folder, *folder.parents):
+            if (found := strictness_in(place / PROJECT)) is not None:
+                return found
+    return False
+
+
+def _own_folder(model: Model | Manifest) -> list[Path]:
+    """The folder of the manifest or the spec, unless the model is built in or has no file."""
+    if isinstance(model, Manifest):
+        files = [model.path]
+    else:
+        files = [model.manifest.path] if model.manifest else list(model.files[:1])
+    folders = [file.resolve().parent for file in files]
+    return [folder for folder in folders if not folder.is_relative_to(ROOT / "models")]

@@ -71,7 +71,7 @@ class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
     A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed` and
-    `cores` are its options.
+    `cores` are its options. `strict` is the setting of the project.
     """
 
     manifest: Manifest
@@ -81,6 +81,7 @@ class ConformanceJob:
     stages: tuple[CampaignStage, ...] | None = None
     seed: int = 0
     cores: int = 1
+    strict: bool = False
 
     @property
     def engine(self) -> str:
@@ -272,7 +273,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
         counts = CampaignCounts.configured()
         campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
-    return hashlib.sha256(repr((source, facts, campaign)).encode()).hexdigest()
+    return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 
 
 # -- the campaign ---------------------------------------------------------------------------------
@@ -293,6 +294,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         stages=case.stages,
         listed=True,
         cores=case.cores,
+        strict=case.strict,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
     listed_as = case.entry.name

@@ -21,6 +21,7 @@ from ...support.suggestions import brief
 from ...support.system import usable_cores
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
+from ..catalog.projects import is_strict
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..observer import notify, progress_meter
 from ..running.conform import ENGINE
@@ -97,7 +98,13 @@ def judge_implementations(
     cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)
     cores = max(cores, 1) if cluster is None else 1
     cases = [
-        replace(case, stages=stages, seed=configuration.seed, cores=cores)
+        replace(
+            case,
+            stages=stages,
+            seed=configuration.seed,
+            cores=cores,
+            strict=is_strict(case.manifest, configuration),
+        )
         for case in cases
         if case not in elsewhere
     ]

@@ -32,6 +32,7 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command
+from ..catalog.projects import is_strict
 from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
@@ -84,6 +85,8 @@ class ConformRequest:
     cores: int | None = None
     runs: int | None = None
     """The number of runs of free nodes."""
+    strict: bool | None = None
+    """None stands for the setting of the model's project."""
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
@@ -262,6 +265,8 @@ def run(
 ) -> tuple[ConformanceReport, str]:
     """Run a campaign. Return the report, and the reason if traces were not saved."""
     clock = Deadline()
+    if asked.strict is None:
+        asked = replace(asked, strict=is_strict(model))
     with progress_meter(quiet=quiet) as progress:
         chosen, found = past_finally(
             model, settings, lambda variant: _campaign(variant, settings, asked, progress)
@@ -375,6 +380,7 @@ def _campaign(
         seed=asked.seed,
         stages=asked.selected,
         are_stages_named=bool(asked.stages),
+        strict=bool(asked.strict),
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     family = _family(model, chosen)

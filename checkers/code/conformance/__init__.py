@@ -42,6 +42,7 @@ def conform(
     schedules: int | None = None,
     seed: int = 0,
     stages: Iterable[str] | None = None,
+    strict: bool = False,
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
@@ -58,7 +59,8 @@ def conform(
     steps forbidden only by bounds are counted separately. `workers` is the number of processes.
 
     `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
-    both in seconds. `progress` is called up to a few times a second.
+    both in seconds. `progress` is called up to a few times a second. With `strict`, a missing guard
+    or a wrong result is a failure, and not only a doubt.
 
     Raises UsageError, SpecErrors, and SpecProblem if a step of the spec traps.
     """
@@ -83,5 +85,6 @@ def conform(
         seed=seed,
         stages=tuple(CampaignStage) if stages is None else stages_named(stages),
         are_stages_named=stages is not None,
+        strict=strict,
     )
     return run_from(instance, adapter, options)

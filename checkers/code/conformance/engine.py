@@ -58,6 +58,8 @@ class ConformanceOptions:
     seed: int = 0
     stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
     are_stages_named: bool = False
+    strict: bool = False
+    """True if a missing guard or a wrong result is a failure, and not only a doubt."""
 
 
 @dataclass(frozen=True)
