@@ -1,0 +1,57 @@
+"""The guards that an adapter declares to be assumptions about the world, in its `trusted`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from ..language.base.kinds import Kind
+from .adapter import TrustingAdapter
+
+
+@dataclass(frozen=True)
+class TrustedGuard:
+    """One `condition` of an action or, if that is empty, all guards of an action or of a kind."""
+
+    action: str | Kind
+    condition: str = ""
+    because: str = ""
+
+    def covers(self, action: str, kind: Kind, guard: str) -> bool:
+        """True for a guard, given by its text, that this entry is about."""
+        if self.action not in (action, kind):
+            return False
+        return not self.condition or _bare(self.condition) == _bare(guard)
+
+
+@dataclass(frozen=True)
+class Assumptions:
+    """The entries of an adapter's `trusted`."""
+
+    entries: tuple[TrustedGuard, ...] = ()
+
+    @classmethod
+    def of(cls, adapter: object) -> Assumptions:
+        """Read an adapter's entries. If they are a mapping, its values are the reasons."""
+        trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
+        if isinstance(trusted, str):
+            trusted = (trusted,)
+        entries = []
+        for entry in trusted:
+            because = str(trusted[entry]) if isinstance(trusted, Mapping) else ""
+            if isinstance(entry, Kind):
+                entries.append(TrustedGuard(entry, because=because))
+            else:
+                action, _, condition = str(entry).partition(":")
+                entries.append(TrustedGuard(action.strip(), condition.strip(), because))
+        return cls(tuple(entries))
+
+    def covers(self, action: str, kind: Kind, guard: str = "") -> bool:
+        """True if a guard is assumed. Without a text, all guards of the action have to be."""
+        return any(entry.covers(action, kind, guard) for entry in self.entries)
+
+
+def _bare(condition: str) -> str:
+    """A condition without the spacing, the kind of quotes and the `self.` that may differ."""
+    return re.sub(r"\bself\.|\s", "", condition).replace("'", '"')
