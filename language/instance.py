@@ -20,6 +20,7 @@ from .declare.members import DeclarationError, DeclarationErrors
 from .declare.processes import ProcessTable, expansion_of, variables_of
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import IREvaluator
+from .guards import DropRule, UnguardedSemantics
 from .implicit_parameters import with_parameters
 from .inference.variables import shared_locals
 from .inspection import SpecVariants
@@ -140,6 +141,10 @@ class Instance:
 
     def own_observable(self) -> ObservableSemantics | None:
         """The semantics for the judge of code, unless a class or an IR gives it."""
+        return None
+
+    def own_unguarded(self, may_drop: DropRule) -> UnguardedSemantics | None:
+        """The same without some guards."""
         return None
 
     def declared_sizes(self) -> SizeAttributes | None:

@@ -154,6 +154,15 @@ def conformance_json(test: ConformanceSummary) -> Json:
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
         "crash_points": dict(result.crash_points),
+        "guards": [
+            {
+                **_attributes(
+                    guard, "action", "condition", "verdict", "claim", "refusals", "because"
+                ),
+                "place": guard.place and {"file": guard.place.file, "line": guard.place.line},
+            }
+            for guard in result.guards
+        ],
         "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,
         **omission_keys(test.omissions),
     }

@@ -40,7 +40,7 @@ os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pyte
 os.environ.setdefault("QUORATE_CONFIRM", "none")
 
 # The same goes for campaigns on code and reviews, where each larger instance has to be compiled.
-os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20,review_steps=0")
+os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20,guard_steps=0,review_steps=0")
 
 # The threads of OpenBLAS spin for a while in every process that imports NumPy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")

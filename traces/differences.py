@@ -171,6 +171,34 @@ def filled(ours: Value, theirs: Value) -> Value:
     return freeze(theirs)
 
 
+def visible_variables(expected: Named, shown: Named) -> set[str]:
+    """The variables that an adapter shows in full."""
+    return {
+        name for name, value in expected.items() if not _is_partial(value, shown.get(name, IGNORE))
+    }
+
+
+def changed_values(expected: Named, shown: Named) -> dict[str, Value]:
+    """The code's values that differ from the spec's, with the spec's parts for hidden ones.
+
+    A value that cannot be completed so is IGNORE.
+    """
+    values: dict[str, Value] = {}
+    for name, ours in expected.items():
+        try:
+            values[name] = filled(ours, shown.get(name, IGNORE))
+        except TypeError:
+            values[name] = IGNORE
+    return {name: value for name, value in values.items() if value is not expected[name]}
+
+
+def _is_partial(ours: Value, theirs: Value) -> bool:
+    is_total = isinstance(ours, FrozenMap) and not isinstance(
+        ours, FrozenDict | FrozenBag | TlaValue
+    )
+    return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))
+
+
 def first_text(value: object) -> str | None:
     """Find the first string in a projected value."""
     return next((one for one in _parts(value) if isinstance(one, str)), None)

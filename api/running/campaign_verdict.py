@@ -79,7 +79,10 @@ def summary(report: ConformanceReport) -> str:
         reasons = list(result.reasons)
         if group is not None:
             reasons.append(f"{counted(len(result.divergences), 'step')} undecided")
-        return "; ".join(reasons) or f"{name} agreed with the spec after every step: {result.tried}"
+        agreed = f"{name} agreed with the spec after every step"
+        if any(tolerated.guard for tolerated in result.tolerated):
+            agreed = f"{name} takes the steps that the spec allows, but lacks a needed guard"
+        return "; ".join(reasons) or f"{agreed}: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason
     line = f"{name} {divergence_words(group, result)}"
@@ -95,6 +98,9 @@ def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
         return f"{result.fault_inside_steps}: {first.reason}"
     if first.label is None:
         return "differs from the spec at the start"
+    if (guard := group.guard) is not None:
+        step = f"step {len(guard.attempt)}, {step_text(first.label)}"
+        return f"lacks the guard {guard.names}, and takes {step}"
     step = f"step {len(group.trace.labels) + first.beyond}, {step_text(first.label)}"
     if (keys := group.trace.meta.keys) is not None:
         step = f"step {len(keys.steps)}, {step_text(first.label)} for key {keys.steps[-1][0]}"

@@ -13,14 +13,12 @@ from ...harness.replay import ReplayResult
 from ...language.instance import Instance
 from ...language.observable import observable
 from ...language.semantics import ObservableSemantics
-from ...language.values.core import FrozenBag, FrozenMap, State, Value
-from ...language.values.frozen_dicts import FrozenDict
+from ...language.values.core import State
 from ...language.values.labels import Trap
-from ...language.values.tla import TlaValue
 from ...reports.findings import code_violates
 from ...reports.json_objects import Json
 from ...support.plurals import counted
-from ...traces.differences import filled, hides_anything, state_differences
+from ...traces.differences import changed_values, state_differences, visible_variables
 from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Outcome, Trace
@@ -160,17 +158,20 @@ def claims_at_end(model: Model, instance: Instance, trace: Trace, shown: Named) 
     return _judged(model, instance, trace, [len(trace) - 1], shown, history=())
 
 
+def known_broken(model: Model, claim: str) -> ClaimsInCode:
+    """The claims of code that has been seen to break one."""
+    return ClaimsInCode(has_state=True, broken=(ClaimBrokenByCode(claim, _text(model, claim)),))
+
+
+def _text(model: Model, claim: str) -> str:
+    return summary(model.definition(claim).__doc__ or "") if model.classes else ""
+
+
 def _agreed(trace: Trace, step: int, shown: Named) -> list[ShownStep]:
     """The code's states before a step: the spec's, in the variables that the adapter shows."""
     states = map(trace.named, range(min(step, len(trace))))
-    visible = _visible(trace.named(0), shown)
+    visible = visible_variables(trace.named(0), shown)
     return shown_steps(trace, ({name: state[name] for name in visible} for state in states))
-
-
-def _visible(expected: Named, shown: Named) -> set[str]:
-    return {
-        name for name, value in expected.items() if not _is_partial(value, shown.get(name, IGNORE))
-    }
 
 
 def _judged(
@@ -191,8 +192,8 @@ def _judged(
         return ClaimsInCode()
     states = [run[place] for place in places]
     expected = trace.named(places[-1])
-    changed = _changed(expected, shown)
-    visible = _visible(expected, shown)
+    changed = changed_values(expected, shown)
+    visible = visible_variables(expected, shown)
     hides = len(visible) < len(expected)
     by_history = truth_by_history(instance, history, semantics.safety) if hides else {}
     broken: list[ClaimBrokenByCode] = []
@@ -216,8 +217,7 @@ def _judged(
             continue
         hidden = tuple(sorted(read - visible))
         if not holds:
-            text = summary(model.definition(name).__doc__ or "") if model.classes else ""
-            broken.append(ClaimBrokenByCode(name, text, hidden))
+            broken.append(ClaimBrokenByCode(name, _text(model, name), hidden))
         if hidden:
             unjudged[name] = hidden
         elif holds:
@@ -244,24 +244,3 @@ def _states_in(semantics: ObservableSemantics, trace: Trace, last: int) -> list[
             return None
         run.append(state)
     return run
-
-
-def _changed(expected: Named, shown: Named) -> dict[str, Value]:
-    """The code's values that differ from the spec's, with the spec's parts for hidden ones.
-
-    A value that cannot be completed so is IGNORE.
-    """
-    values: dict[str, Value] = {}
-    for name, ours in expected.items():
-        try:
-            values[name] = filled(ours, shown.get(name, IGNORE))
-        except TypeError:
-            values[name] = IGNORE
-    return {name: value for name, value in values.items() if value is not expected[name]}
-
-
-def _is_partial(ours: Value, theirs: Value) -> bool:
-    is_total = isinstance(ours, FrozenMap) and not isinstance(
-        ours, FrozenDict | FrozenBag | TlaValue
-    )
-    return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))

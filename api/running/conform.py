@@ -38,7 +38,7 @@ from ..catalog.settings import CheckSettings, instance_options, integer_ranges, 
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
-from .code_claims import claims_at_end
+from .code_claims import claims_at_end, known_broken
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
@@ -158,9 +158,13 @@ class ConformanceReport:
         if is_of_code and number not in self._causes:
             self._causes[number] = DivergenceCause()
             with suppress(KeyboardInterrupt):  # The verdict is known.
+                trace = group.trace if group.guard is None else group.guard.attempt
                 cause = cause_of(
-                    self.model, self.asked.against, self.instance, group.trace, self.settings.flaws
+                    self.model, self.asked.against, self.instance, trace, self.settings.flaws
                 )
+                if group.guard is not None:
+                    claims = known_broken(self.model, group.guard.claim)
+                    cause = replace(cause, broken=claims.broken, claims=claims)
                 if group.shown is not None and not cause.claims.has_state:
                     claims = claims_at_end(self.model, self.instance, group.trace, group.shown)
                     cause = replace(cause, broken=claims.broken, claims=claims)
@@ -496,6 +500,8 @@ def _named(group: DivergenceGroup, result: Conformance) -> str:
         what = LOST_ANSWER
     elif group.race is not None:
         what = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
+    elif group.guard is not None:
+        return f"{first.label and first.label.action}.missing-guard".replace("_", "-")
     elif first.beyond:
         what = "beyond"
     else:

@@ -14,19 +14,23 @@ CRASHES = 1200
 """The default number of crashes, roughly: a step is chosen for each three."""
 SCHEDULES = 1000
 """The default number of runs with overlapping steps."""
+GUARD_STEPS = 15_000
+"""The default number of steps in which guards are tested."""
 
 
 class CampaignStage(Enum):
     """A stage of a campaign.
 
     TRANSITIONS: every transition of small instances. LARGER: random runs in larger ones. CRASHES:
-    crashes and cancellations inside steps. OVERLAPS: steps that overlap.
+    crashes and cancellations inside steps. OVERLAPS: steps that overlap. GUARDS: steps that the
+    spec forbids.
     """
 
     TRANSITIONS = "transitions"
     LARGER = "larger"
     CRASHES = "crashes"
     OVERLAPS = "overlaps"
+    GUARDS = "guards"
 
 
 def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
@@ -51,10 +55,11 @@ class CampaignCounts:
     schedules: int | None = None
     review_steps: int = 400_000
     """The steps of each search that `quorate review` makes with random runs."""
+    guard_steps: int | None = None
 
     def skips(self, stage: CampaignStage) -> bool:
         """True if the count of a stage is 0."""
-        counts = None, self.runs, self.crashes, self.schedules
+        counts = None, self.runs, self.crashes, self.schedules, self.guard_steps
         return dict(zip(CampaignStage, counts, strict=True))[stage] == 0
 
     @classmethod

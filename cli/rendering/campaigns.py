@@ -118,6 +118,9 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
         yield f"not checked: {limit}"
     if CampaignStage.TRANSITIONS in result.stages:
         yield from _actions(result)
+    if result.guards:
+        yield heading("guards that a claim needs, or that are assumed")
+        yield from (f"  {guard.name}: {guard.behaviour}" for guard in result.guards)
     for number in range(len(result.groups)):
         yield from _group(report, number)
     yield ""

@@ -190,7 +190,7 @@ _PROPERTY = "Property to check, or `deadlock`. Default: the instance's, or all e
 PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--property")]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
 JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
-_STAGES = "Stages that test code: transitions, larger, crashes, overlaps. Default: all."
+_STAGES = "Stages that test code: transitions, larger, crashes, overlaps, guards. Default: all."
 StagesOption = Annotated[str | None, text_option("A,B", _STAGES)]
 _CAMPAIGN_SEED = "Seed of the random runs, crashes and schedules on code. Default: 0."
 CampaignSeedOption = Annotated[int | None, int_option(_CAMPAIGN_SEED, 0, (1 << 31) - 1)]

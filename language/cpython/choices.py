@@ -46,6 +46,11 @@ class ChoiceScript(StepContext):
         self.chosen.append(None if probing.either else self._objects.view(chosen))
         return chosen
 
+    def note(self, values: Iterable[Value]) -> None:
+        """Put values among those that were chosen, as choices without an alternative."""
+        for value in values:
+            self.chosen.append(self._next([value]))
+
     def complete(self, record: Any, names: Sequence[str]) -> None:
         """Freeze the fields of a new `@record`, unless one of them is a probe."""
         if probing.either is None or ParameterProbe not in map(type, vars(record).values()):

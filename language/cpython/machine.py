@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from pathlib import Path
+from types import FrameType
 from typing import Any
 
 from ...support.limits import Deadline
@@ -215,6 +216,24 @@ class SpecMachine(PropertyEvaluator):
             yield
         finally:
             self._run.lifted = False
+
+    @contextlib.contextmanager
+    def dropping(self, guards: Callable[[FrameType], Sequence[Value]]) -> Iterator[None]:
+        """Within it, a step passes a false `require` for whose frame there are some `guards`.
+
+        They become choices of its label. Steps are remembered, so the answers must never change.
+        """
+
+        def passes(frame: FrameType) -> bool:
+            dropped = () if probing.either else guards(frame)
+            self._run.note(dropped)
+            return bool(dropped)
+
+        self._run.passes_guard = passes
+        try:
+            yield
+        finally:
+            self._run.passes_guard = None
 
     @contextlib.contextmanager
     def until(self, deadline: Deadline) -> Iterator[None]:

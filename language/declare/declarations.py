@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import sys
 import threading
 import types
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -282,6 +283,8 @@ class StepContext:
     """True if `within` does nothing."""
     stopped: object = None
     """The exception of the last guard that was false. A spec's `except` cannot take it back."""
+    passes_guard: Callable[[types.FrameType], bool] | None = None
+    """Decides if the step goes on although the `require` that a frame calls is false."""
 
     def __init__(self, choose: Callable[[list[Any]], Any]) -> None:
         self.choose = choose
@@ -332,8 +335,10 @@ def running(run: StepContext) -> Iterator[None]:
 def require(condition: object, reason: str = "") -> None:
     """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
     if not condition:
-        _thread.run.stopped = ActionDisabled
-        raise ActionDisabled
+        run = _thread.run
+        if run.passes_guard is None or not run.passes_guard(sys._getframe(1)):
+            run.stopped = ActionDisabled
+            raise ActionDisabled
 
 
 def within(condition: object, beyond: str = "") -> None:

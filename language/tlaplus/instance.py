@@ -30,6 +30,7 @@ from .syntax.configuration import Assignment, parse_configuration
 
 if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
+    from ..guards import DropRule, UnguardedSemantics
     from ..semantics import ObservableSemantics
 
 
@@ -201,6 +202,13 @@ class ModuleInstance(TranslatableInstance):
         from .observable import ObservableModule
 
         return ObservableModule(self.specification, self.module_evaluator, self.source.kinds)
+
+    def own_unguarded(self, may_drop: DropRule) -> UnguardedSemantics:
+        """See `Instance`."""
+        from .inspection.unguarded import UnguardedModule
+
+        kinds = self.source.kinds
+        return UnguardedModule(self.specification, self.module_evaluator, kinds, may_drop)
 
     def declared_sizes(self) -> SizeAttributes:
         """The growing constants. A number is a bound if it is `Max...`, or in a constraint."""

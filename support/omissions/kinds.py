@@ -90,6 +90,28 @@ class OmissionKind(BaseKind):
 
     # Of code that is compared with a spec
     FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
+    MISSING_GUARD = (
+        _DOUBT,
+        "THE CODE BREAKS A CLAIM, since it lacks the guard {}",
+        "add the guard to the code or, if it is an assumption about the world, to `trusted`",
+    )
+    UNTESTED_GUARD = (
+        _DOUBT,
+        "the code may lack the guard {}",
+        "show more in `project`, raise `StepRefused` for a refusal, or add it to `trusted`",
+    )
+    ASSUMED_GUARD = _LIMIT, "guards that are assumed: {}", "take them out of `trusted`"
+    NETWORK_GUARD = (
+        _LIMIT,
+        "guards that wait for a message in {}",
+        "let the spec keep what a node has received",
+    )
+    IGNORED_GUARD = (
+        _LIMIT,
+        "guards that the code lacks, and that no invariant was seen to need: {}",
+        "add them to the code, and test it with --beyond",
+    )
+    OTHER_GUARDS = _LIMIT, "{}", "add --beyond"
     EFFECTS = (
         _LIMIT,
         "side effects that the state does not show",

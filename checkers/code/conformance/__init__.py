@@ -50,7 +50,8 @@ def conform(
     run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
     nodes then crash inside steps, and steps overlap in that many `schedules`; `seed` decides where.
     Last come random runs in larger instances of the spec. The trace of a divergence has the sizes
-    in `meta.parameters`. `stages` selects among `transitions`, `larger`, `crashes` and `overlaps`.
+    in `meta.parameters`. `stages` selects among `transitions`, `larger`, `crashes`, `overlaps` and
+    `guards`.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the

@@ -24,8 +24,9 @@ from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind
 from ....support.processes import ProcessDied
 from ....support.stalls import WorkerStalled
 from ....traces.trace import Outcome, Setting, stored
-from ..stages import CRASHES, SCHEDULES, CampaignCounts, CampaignStage
+from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
+from .guards.result import TestedGuard, combined
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
@@ -41,11 +42,12 @@ _SHARES = {
     CampaignStage.LARGER: 3,
     CampaignStage.CRASHES: 2,
     CampaignStage.OVERLAPS: 2,
+    CampaignStage.GUARDS: 2,
 }
 """The weights by which the time that is left is divided among the stages that are left."""
 _SHARES_ON_SERVER = _SHARES | {CampaignStage.OVERLAPS: 3}
 """The same for code on a real server, whose transactions leave few ways to crash."""
-_FEWER_ON_SERVER = {CampaignStage.CRASHES: 6, CampaignStage.OVERLAPS: 2}
+_FEWER_ON_SERVER = {CampaignStage.CRASHES: 6, CampaignStage.OVERLAPS: 2, CampaignStage.GUARDS: 10}
 """The divisors of the default counts there."""
 _IN_LARGER = 4
 """One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
@@ -188,6 +190,9 @@ class _Campaign:
     tears: int = 0  # of the stage `larger` alone
     lost_answers: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
+    guards: list[TestedGuard] = field(default_factory=list)
+    guard_steps: int = 0
+    tolerated: list[DivergenceGroup] = field(default_factory=list)
     is_on_server: bool = False
     are_overlaps_late: bool = False
     was_interrupted: bool = False
@@ -226,8 +231,8 @@ class _Campaign:
             return False
         if not result.groups or result.groups[0].race is not None:
             return bool(self.reasons) and not result.groups  # A search repeats its own failures.
-        if result.groups[0].trace.meta.keys is not None:
-            return False  # One process takes the runs with several keys.
+        if result.groups[0].trace.meta.keys is not None or result.groups[0].guard is not None:
+            return False  # One process takes the runs with several keys, and tests the guards.
         from .larger.drawing import SpecRun
         from .larger.driving import CodeUnderTest
 
@@ -326,6 +331,8 @@ class _Campaign:
             if has_answers:
                 work = partial(self._lose_answers, self._in_larger, steps // _IN_LARGER)
                 yield _Part(CampaignStage.CRASHES, 2 / _IN_LARGER, work)
+        if CampaignStage.GUARDS in chosen:  # It is last, since a forbidden step may hang.
+            yield _Part(CampaignStage.GUARDS, shares[CampaignStage.GUARDS], self._test_guards)
 
     def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
         """The small instances in which a stage has something to do."""
@@ -531,6 +538,31 @@ class _Campaign:
             else:
                 self._note_hindrances(found)
 
+    def _test_guards(self, deadline: Deadline) -> None:
+        from .guards.tester import check_guards
+
+        stage = CampaignStage.GUARDS
+        fewer = _FEWER_ON_SERVER[stage] if self.is_on_server else 1
+        left = self.counts.guard_steps or GUARD_STEPS // fewer
+        claims = None if self.family is None else self.family.properties
+        starts = [_StartStates(x.explored, x.instance, x.spec) for x in self.testers]
+        for (about, instance, _), parts in self._divided(starts):
+            own, _ = self._allowance("guards", deadline, parts)
+            found = check_guards(
+                about.graph, self.adapter, self.options, claims, left // parts, own
+            )
+            left -= min(found.steps, left // parts)
+            self.guards += found.guards
+            self.guard_steps += found.steps
+            self.omissions += found.omissions
+            if found.is_late:
+                self._note_late("guards", found.steps)
+            groups = list(found.findings)
+            if groups and self.options.strict:
+                self.finding = _Finding(stage, about, instance, replace(groups.pop(0), doubt=None))
+            known = [group.guard.names for group in self.tolerated if group.guard]
+            self.tolerated += [x for x in groups if x.guard and x.guard.names not in known]
+
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
         for at, start in enumerate(starts):
@@ -619,6 +651,9 @@ class _Campaign:
             lost_answers=self.lost_answers,
             crash_points=dict(sum((Counter(x.points) for x in crashes), Counter[str]())),
             overlaps=overlaps,
+            guards=combined(self.guards),
+            guard_steps=self.guard_steps,
+            tolerated=(*result.tolerated, *self.tolerated),
             stages=tuple(self.ran),
             failed_stage=CampaignStage.TRANSITIONS if failed else None,
             left_out=tuple(dict.fromkeys(self.omissions)),

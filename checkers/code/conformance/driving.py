@@ -306,7 +306,9 @@ class CodeWalkDriver:
         allowed = set(self.spec.labels(state))
         for number, label in enumerate(self.spec.others):
             left_out = walk.asked is not None and number not in walk.asked
-            if not (left_out or label in allowed or self.given_up):
+            if not (left_out or label in allowed or self.given_up) and self.spec.may_ask(
+                state, label
+            ):
                 yield number
 
     def _repeat(self, run: SessionRun, walk: PlannedWalk, taken: int) -> None:

@@ -9,7 +9,8 @@ from itertools import chain, islice
 
 import numpy as np
 
-from ....harness.adapter import Adapter, Control, TrustingAdapter
+from ....harness.adapter import Adapter, Control
+from ....harness.assumptions import Assumptions
 from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.bound_parameters import bound_names
@@ -106,10 +107,10 @@ class TransitionTester:
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)
-        trusted = self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ()
+        assumed = Assumptions.of(self.adapter)
         beyond = self.options.beyond
         larger = self.explored.roomy or self.options.larger
-        self.spec = SpecGraph(self.graph, moves, beyond=beyond, trusted=trusted, larger=larger)
+        self.spec = SpecGraph(self.graph, moves, beyond=beyond, assumptions=assumed, larger=larger)
         self.done = replace(WalkResults.empty(moves.number), compared=self.compared)
         self.parameters = stored(self.graph.instance.parameters)
 

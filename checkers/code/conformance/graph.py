@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
+from ....harness.assumptions import Assumptions
 from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
 from ....harness.lockstep.torn_steps import ends_after_crash, steps_from
 from ....language.instance import Instance
-from ....language.ir.nodes import Kind, PropertyKind
+from ....language.ir.nodes import PropertyKind
 from ....language.retries import AutoCapacityEvaluator
 from ....language.semantics import Semantics
 from ....language.values.core import State
@@ -17,6 +18,7 @@ from ....language.values.labels import Label, Trap, Trapped
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.partial_states import Named
 from ...specs.explorer.queries.graph import StateGraph
+from .guards.network import Network
 from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
@@ -26,7 +28,7 @@ _EVALUATED = 1024  # states whose steps are kept, for crashes in the walks that 
 class SpecGraph:
     """The graph and moves that all drivers share.
 
-    With `beyond`, `others` has every step of the graph except the environment's and the `trusted`
+    With `beyond`, `others` has every step of the graph except the environment's and the assumed
     ones. `larger` is the instance with larger bounds, if known.
     """
 
@@ -36,7 +38,7 @@ class SpecGraph:
         moves: CoverageGraph,
         *,
         beyond: bool,
-        trusted: Collection[str | Kind] = (),
+        assumptions: Assumptions | None = None,
         larger: Instance | None = None,
     ) -> None:
         self._larger = None if larger is None else AutoCapacityEvaluator(larger, graph.instance)
@@ -51,8 +53,31 @@ class SpecGraph:
         every: dict[Label, None] = {}
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
-        left_out = {*BY_ENVIRONMENT, *trusted}
-        self.others = tuple(label for label in every if not {label.kind, label.action} & left_out)
+        self._assumptions = assumptions or Assumptions()
+        self.others = tuple(
+            label
+            for label in every
+            if label.kind not in BY_ENVIRONMENT
+            and not self._assumptions.covers(label.action, label.kind)
+        )
+
+    @cached_property
+    def _network(self) -> Network:
+        return Network.of(self.graph)
+
+    def may_ask(self, state: int, label: Label) -> bool:
+        """False if a step is forbidden as its message is not on its way, or by an assumption."""
+        network = self._network
+        if network.lacks_message(label, self.graph.state(state)):
+            return False
+        may_receive = bool(network.variables) and label.action not in network.carriers
+        has_conditions = any(entry.condition for entry in self._assumptions.entries)
+        for guard in self.guards(state, label) if may_receive or has_conditions else ():
+            if self._assumptions.covers(label.action, label.kind, guard.text):
+                return False
+            if may_receive and network.is_awaited_by(guard):
+                return False
+        return True
 
     @cached_property
     def _own(self) -> AutoCapacityEvaluator:

@@ -22,6 +22,7 @@ from ....traces.differences import FieldDiff, unified
 from ....traces.partial_states import Named
 from ....traces.trace import Outcome, Setting, Trace
 from ..stages import CampaignStage
+from .guards.result import GuardVerdict, TestedGuard
 
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
@@ -105,13 +106,26 @@ class Divergence:
 
 
 @dataclass(frozen=True)
+class MissingGuard:
+    """The guards that code lacks, by their `names`, and the `claim` that it breaks for that.
+
+    `attempt` is the spec's own run up to the first step that it forbids.
+    """
+
+    names: str
+    claim: str
+    attempt: Trace
+
+
+@dataclass(frozen=True)
 class DivergenceGroup:
     """Divergences of the same action, outcome and variables: how many, and one of them.
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
     comes after its last state. If steps overlapped, `race` has their delays and their table,
     and `shown` is the code's state in place of the trace's last. A finding that only a strict
-    project takes for a failure has the `doubt` that stands for it in others.
+    project takes for a failure has the `doubt` that stands for it in others. The trace of a missing
+    `guard` is the code's own run, with the forbidden steps, up to the violation.
     """
 
     first: Divergence
@@ -120,6 +134,7 @@ class DivergenceGroup:
     race: Interleaving | None = None
     shown: Named | None = field(default=None, compare=False, repr=False)
     doubt: Omission | None = None
+    guard: MissingGuard | None = None
 
 
 @dataclass(frozen=True)
@@ -238,6 +253,8 @@ class Conformance:
     19. `crash_points` counts the crashes of the stage `crashes` by the kind of their point.
     20. `lost_answers` counts the commits whose answer was lost in that stage.
     21. `tolerated` has the findings that are only doubts, since the project is not strict.
+    22. `guards` has the guards that claims need, and those that are assumed. `guard_steps` counts
+       the steps in which they were tested.
     """
 
     cover: CoverageGoal
@@ -281,11 +298,14 @@ class Conformance:
     crash_points: Mapping[str, int] = field(default_factory=dict)
     lost_answers: int = 0
     tolerated: tuple[DivergenceGroup, ...] = ()
+    guards: tuple[TestedGuard, ...] = ()
+    guard_steps: int = 0
 
     @property
     def tried(self) -> str:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
+        needed = len(self.needed_guards)
         parts = [
             (self.driven, counted(self.driven, "transition")),
             (self.larger and self.larger.runs, str(self.larger)),
@@ -293,8 +313,14 @@ class Conformance:
             (self.cancellations, counted(self.cancellations, "cancellation")),
             (self.lost_answers, counted(self.lost_answers, "lost answer")),
             (schedules, counted(schedules, "schedule")),
+            (self.guard_steps, counted(needed, "needed guard") if needed else "forbidden steps"),
         ]
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
+
+    @property
+    def needed_guards(self) -> tuple[TestedGuard, ...]:
+        """The `guards` without the assumptions."""
+        return tuple(guard for guard in self.guards if guard.verdict is not GuardVerdict.ASSUMED)
 
     @property
     def is_untried(self) -> bool:
@@ -302,7 +328,7 @@ class Conformance:
         runs = self.larger.runs if self.larger else 0
         schedules = self.overlaps.search.schedules if self.overlaps else 0
         faults = self.tears + self.cancellations + self.lost_answers
-        return not (self.driven or runs or faults or schedules)
+        return not (self.driven or runs or faults or schedules or self.guard_steps)
 
     @property
     def remarks(self) -> tuple[str, ...]:
@@ -357,11 +383,7 @@ class Conformance:
         yield from pending_work(self.pending)
         if not {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.issubset(self.stages):
             yield from OmissionKind.EARLY_ANSWER.each(self.early)
-        if beyond:
-            unrefused = (name for name, times in self.refused.items() if not times)
-            yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
-        else:
-            yield OmissionKind.FORBIDDEN_STEP.of()
+        yield from self._of_guards(beyond=beyond)
         if self.control is not Control.SCHEDULED:
             crashes = "" if self.can_tear else "crashes inside steps and "
             detail = ""
@@ -385,6 +407,18 @@ class Conformance:
         yield from OmissionKind.UNCALLED_FUNCTION.each(function.text for function in self.never_ran)
         yield from OmissionKind.BOUND.each(self.not_driven)
         yield from OmissionKind.STOPPED.each(self.reasons)
+
+    def _of_guards(self, *, beyond: bool) -> Iterator[Omission]:
+        if beyond:
+            unrefused = (name for name, times in self.refused.items() if not times)
+            yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
+        else:
+            yield OmissionKind.FORBIDDEN_STEP.of()
+        for guard in self.guards:
+            if guard.verdict is GuardVerdict.UNDECIDED:
+                yield OmissionKind.UNTESTED_GUARD.of(f"`{guard.name}`", guard.because, guard.place)
+            elif guard.verdict is GuardVerdict.ASSUMED:
+                yield OmissionKind.ASSUMED_GUARD.of(f"`{guard.name}`")
 
     def _undecided(self) -> Iterator[Omission]:
         """A doubt for each reason for which steps have no verdict."""

@@ -1,0 +1,64 @@
+"""Puts a missing guard, and the assumptions of an adapter, into the forms of a result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from .....harness.assumptions import Assumptions
+from .....language.base.kinds import Kind
+from .....language.instance import Instance
+from .....support.omissions import OmissionKind
+from .....support.plurals import counted
+from .....traces.differences import state_differences
+from .....traces.trace import Outcome, Trace, TraceMeta, stored
+from ..result import Divergence, DivergenceGroup, MissingGuard
+from .graph import Edge, UnguardedGraph
+from .result import GuardVerdict, TestedGuard
+
+
+def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> DivergenceGroup:
+    """The divergence of code that has taken a run, and has broken a claim at its end."""
+    last = run[-1].seen
+    assert last is not None
+    assert last.broken is not None
+    claim = last.broken.name
+    at, edge = next((at, edge) for at, edge in enumerate(run) if edge.dropped)
+    guards = sorted({guard for step in run for guard in step.dropped}, key=lambda x: x.text)
+    names = ", ".join(f"`{guard.action}: {guard.text}`" for guard in guards)
+    reason = f"{claim} is false in the code's own state after {counted(len(run), 'step')}"
+    variables = tuple(graph.semantics.variables)
+    states = (*(graph.states[step.source] for step in run), last.values)
+    labels = tuple(step.label for step in run)
+    meta = TraceMeta(
+        model=instance.name,
+        parameters=stored(instance.parameters),
+        flaws=instance.flaws,
+        engine="conform",
+        note=f"the code lacks {names}",
+    )
+    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=edge.label))
+    kind = graph.semantics.safety[claim].value
+    trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))
+    if last.target is None and edge is run[-1]:  # No trace can hold the last state.
+        trace = attempt
+    after = dict(zip(variables, states[at + 1], strict=True))
+    first = Divergence(
+        state=states[at],
+        label=edge.label,
+        outcome=Outcome.UNEXPECTED_EFFECT,
+        reason=reason,
+        differences=state_differences(graph.named(edge.source), after),
+        beyond=True,
+    )
+    place = min(edge.dropped, key=lambda guard: guard.place.line).place
+    doubt = OmissionKind.MISSING_GUARD.of(names, reason, place)
+    return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
+
+
+def assumed_guards(assumptions: Assumptions) -> Iterator[TestedGuard]:
+    """An entry for each assumption that an adapter declares."""
+    for entry in assumptions.entries:
+        action = entry.action
+        name = f"every {action.value} step" if isinstance(action, Kind) else action
+        yield TestedGuard(name, entry.condition, GuardVerdict.ASSUMED, because=entry.because)

@@ -1,0 +1,465 @@
+"""Tests the guards of one instance on the code.
+
+1. For each guard, a search of the spec without it says if a claim needs it.
+2. The code is led along those counterexamples.
+3. It is asked for the other forbidden steps, since it may keep a guard only in some states, or lack
+   two of which either would do.
+4. Wherever it has left the design, it is led on towards a violation, and then asked for every step.
+"""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import chain, zip_longest
+
+from .....harness import outside
+from .....harness.adapter import Adapter
+from .....harness.assumptions import Assumptions
+from .....harness.coroutines import strict_awaiting
+from .....harness.lockstep.session_run import ReplayStopped, call_limit
+from .....language.guards import Guard
+from .....language.observable import unguarded
+from .....support.errors import UsageError
+from .....support.limits import Deadline, LimitReached
+from .....support.omissions import Omission, OmissionKind
+from .....support.plurals import counted
+from .....traces.formatting import step_text
+from ....specs.explorer.queries.graph import StateGraph
+from ..engine import ConformanceOptions
+from ..result import DivergenceGroup
+from ..timeouts import StopReason, run_with_timeouts
+from .asking import GuardDriver, StepCount
+from .findings import assumed_guards, finding_of
+from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
+from .result import GuardVerdict, TestedGuard
+from .rule import GuardRule
+
+_STATES = 5000
+"""The most states of the design, and of each search outside it. Those for need share as many."""
+_LEAST_STATES = 250  # of the search for the need of one guard
+_ROUNDS = 200  # counterexamples along which the code is led
+_HANGS = 2  # calls that do not return, after which the stage ends
+
+
+@dataclass(frozen=True)
+class GuardCoverage:
+    """The guards of an instance, the findings, and what was left out. `steps` is the cost."""
+
+    guards: tuple[TestedGuard, ...] = ()
+    findings: tuple[DivergenceGroup, ...] = ()
+    omissions: tuple[Omission, ...] = ()
+    steps: int = 0
+    is_late: bool = False
+
+
+def check_guards(
+    explored: StateGraph,
+    adapter: Adapter,
+    options: ConformanceOptions,
+    claims: Collection[str] | None,
+    steps: int,
+    deadline: Deadline,
+) -> GuardCoverage:
+    """Test the guards for some claims, or all, in about so many steps. Raises KeyboardInterrupt."""
+    instance = explored.instance
+    rule = GuardRule(explored, Assumptions.of(adapter))
+    semantics = None if instance.processes else unguarded(instance, rule.may_drop)
+    if semantics is None:
+        what = "processes" if instance.processes else "a spec without source"
+        return GuardCoverage(omissions=(OmissionKind.OTHER_GUARDS.of(f"the guards of {what}"),))
+    graph = UnguardedGraph(semantics, explored, rule, claims)
+    tester = _GuardTester(graph, explored, adapter, options, StepCount(steps))
+    tester.analyse(Deadline(deadline.remaining / 2))
+    with outside.recording(), strict_awaiting(adapter):  # A forbidden step may well block.
+        tester.drive(deadline)
+    return tester.coverage()
+
+
+class _GuardTester:
+    def __init__(
+        self,
+        graph: UnguardedGraph,
+        explored: StateGraph,
+        adapter: Adapter,
+        options: ConformanceOptions,
+        done: StepCount,
+    ) -> None:
+        self._graph = graph
+        self._instance = explored.instance
+        self._adapter = adapter
+        self._options = options
+        self._done = done
+        self._needed: dict[Guard, Counterexample] = {}
+        self._unneeded: set[Guard] = set()
+        self._missing: dict[Guard, str] = {}
+        self._undecided: dict[Guard, str] = {}
+        self._failed: dict[Guard, str] = {}
+        self._lacked: dict[Guard, None] = {}
+        self._refusals = Counter[Guard]()
+        self._findings: list[DivergenceGroup] = []
+        self._blocking: set[str] = set()
+        self._rounds = 0
+        self._is_late = False
+        self._is_sample = False
+        self._is_followed = False
+
+    # -- on the spec -------------------------------------------------------------------------------
+
+    def analyse(self, deadline: Deadline) -> None:
+        """Find the forbidden steps, and a counterexample for each guard that is needed."""
+        graph = self._graph
+        try:
+            with graph.semantics.machine.entered():
+                graph.tick = Deadline(deadline.remaining / 2).check
+                self._explore_design()
+                graph.tick = deadline.check
+                self._find_needed()
+        except LimitReached:
+            self._is_late = True
+
+    def _explore_design(self) -> None:
+        try:
+            self._graph.explore_design(_STATES)
+        except LimitReached:
+            self._is_late = True
+        self._is_sample = not self._graph.is_whole
+
+    def _find_needed(self) -> None:
+        seeds: dict[Guard, list[Edge]] = {}
+        for edge in self._graph.forbidden:
+            for guard in edge.dropped if len(edge.dropped) == 1 else ():
+                seeds.setdefault(guard, []).append(edge)
+        most = max(_STATES // max(len(seeds), 1), _LEAST_STATES)
+        for guard, edges in seeds.items():
+            found, is_complete = self._graph.search(edges, partial(_drops_only, {guard}), most)
+            if found is not None:
+                self._needed[guard] = found
+            elif is_complete:
+                self._unneeded.add(guard)
+
+    # -- on the code -------------------------------------------------------------------------------
+
+    def drive(self, deadline: Deadline) -> None:
+        """Ask the code. An action whose call does not return is not asked for again."""
+        patience = self._options.step_limit
+        for _ in range(_HANGS):
+            driver = GuardDriver(
+                self._graph,
+                self._instance,
+                self._adapter,
+                self._options.flaws,
+                patience,
+                self._done,
+            )
+            ended = run_with_timeouts(
+                driver,
+                [self._lead_to_needed, self._ask_in_design, self._lead_on, self._ask_outside],
+                call_limit=call_limit(patience, self._adapter, ()),
+                idle_limit=patience,
+                deadline=deadline,
+                tell=lambda steps: self._options.progress(f"testing guards, {steps:,} steps"),
+            )
+            if ended is StopReason.INTERRUPTED:
+                raise KeyboardInterrupt
+            self._is_late |= ended is StopReason.LATE
+            if ended is not StopReason.STUCK:
+                return
+            self._note_hang(driver, f"did not return within {counted(patience, 'second')}")
+        self._is_sample = True
+
+    def _note_hang(self, driver: GuardDriver, what: str) -> None:
+        steps = [*driver.path, *filter(None, [driver.asked])]
+        for edge in [edge for edge in steps if edge.dropped][-1:]:
+            self._blocking.add(edge.label.action)
+        self._leave_undecided(steps, f"{driver.calls.doing} {what}")
+
+    def _lead_to_needed(self, driver: GuardDriver) -> None:
+        for counterexample in self._needed.values():
+            if all(
+                edge.seen is None and self._is_open(edge) for edge in _forbidden(counterexample)
+            ):
+                self._lead(driver, counterexample)
+
+    def _ask_in_design(self, driver: GuardDriver) -> None:
+        """Ask for forbidden steps in the design's states: for all, or for each guard alike."""
+        graph = self._graph
+        edges = [edge for edge in graph.forbidden if edge.seen is None]
+        runs = {source: graph.run_to(source) for source in {edge.source for edge in edges}}
+        budget = (self._done.most - self._done.steps) * 2 // 3
+        chosen: dict[int, list[Edge]] = {}
+        for edge in self._in_turn(edges):
+            budget -= 1 if edge.source in chosen else 1 + len(runs[edge.source])
+            if budget < 0:
+                self._is_sample = True
+                break
+            chosen.setdefault(edge.source, []).append(edge)
+        # In this order, a run often continues the one before it.
+        for source in sorted(chosen, key=lambda source: [edge.end or 0 for edge in runs[source]]):
+            self._ask_all(driver, runs[source], chosen[source])
+
+    def _in_turn(self, edges: Iterable[Edge]) -> Iterator[Edge]:
+        """Yield steps in a random order that takes the guards in turn, and unneeded ones last."""
+        by_guards: dict[frozenset[Guard], list[Edge]] = {}
+        for edge in edges:
+            by_guards.setdefault(edge.dropped, []).append(edge)
+        shuffle = random.Random(self._options.seed).shuffle
+        for alike in by_guards.values():
+            shuffle(alike)
+        for is_unneeded in (False, True):
+            lists = [x for key, x in by_guards.items() if (key <= self._unneeded) is is_unneeded]
+            yield from filter(None, chain.from_iterable(zip_longest(*lists)))
+
+    def _lead_on(self, driver: GuardDriver) -> None:
+        """Lead the code to violations, over steps that it has taken or whose guards it lacks."""
+        is_usable: Callable[[Edge], bool]
+        for is_usable in (self._was_taken, self._may_be_taken):
+            while self._rounds < _ROUNDS:
+                found, _ = self._graph.search(self._graph.forbidden, is_usable, _STATES)
+                if found is None:
+                    break
+                self._rounds += 1
+                self._lead(driver, found)
+
+    def _ask_outside(self, driver: GuardDriver) -> None:
+        """Explore the code's states outside the design, where no other stage has compared it."""
+        graph = self._graph
+        came: dict[int, Edge] = {}
+        waiting = [edge for edge in graph.forbidden if edge.seen is not None]
+        for edge in waiting:
+            seen = edge.seen
+            if seen is None or seen.reaction is not Reaction.TAKEN or not self._is_open(edge):
+                continue
+            if seen.broken is not None and not edge.is_closed:
+                self._lead(driver, Counterexample(graph.run_over(edge, came), seen.broken.name))
+            end = seen.target
+            if seen.broken or end is None or end in came or end in graph.came:
+                continue
+            if any(map(graph.rule.is_bound, edge.dropped)):
+                continue  # Larger instances are the work of another stage.
+            if self._done.steps >= self._done.most:
+                return
+            came[end] = edge
+            run = graph.run_over(edge, came)
+            later = [x for x in graph.edges(end) if not self._unsent(driver, [*run, x])]
+            self._ask_all(driver, run, [x for x in later if x.seen is None])
+            waiting += later
+        self._is_followed = True
+
+    def _ask_all(self, driver: GuardDriver, run: list[Edge], edges: Sequence[Edge]) -> None:
+        """Ask for some steps out of the state at the end of a run."""
+        for edge in edges:
+            if not all(map(self._is_open, (*run, edge))):
+                continue
+            if self._done.steps >= self._done.most:
+                self._is_sample = True
+                return
+            if self._left_at(driver, [*run, edge], run) is not None:
+                return
+            driver.ask(edge)
+            self._note([*run, edge])
+
+    def _lead(self, driver: GuardDriver, counterexample: Counterexample) -> None:
+        """Take a new session along a counterexample, for as long as it follows."""
+        edges = counterexample.edges
+        driver.close()
+        for at, edge in enumerate(edges):
+            run = edges[: at + 1]
+            if why := self._obstacle(driver, run):
+                edge.is_closed = True
+                self._leave_undecided(run, why)
+                return
+            if self._left_at(driver, run, run[:-1]) is not None:
+                edges[-1].is_closed = True
+                return
+            if self._graph.is_of_design(edge):
+                continue
+            earlier = edge.seen
+            expected = edge.end
+            seen = driver.ask(edge)
+            self._note(run, is_new=earlier is None)
+            if earlier is not None and earlier.broken and not seen.broken:
+                why = f"{earlier.broken.name} broke in only one of two runs"
+                self._leave_undecided(run, why)
+            if seen.broken is not None:
+                edge.is_closed = True
+                self._judge(run)
+                return
+            if seen.target is None or seen.target != expected:
+                return
+        edges[-1].is_closed = True
+
+    def _left_at(self, driver: GuardDriver, whole: list[Edge], run: list[Edge]) -> Edge | None:
+        """Take the code along the `run` that begins a `whole`. It has followed that run before."""
+        try:
+            left = driver.follow(whole[0].source, run)
+        except (ReplayStopped, UsageError) as error:
+            driver.close()
+            self._note_failure(whole, f"the session does not start: {error}")
+            return whole[0]
+        if left is not None:
+            driver.close()
+            self._note_failure(whole, f"on the way there, it differs at {step_text(left.label)}")
+        return left
+
+    def _obstacle(self, driver: GuardDriver, run: list[Edge]) -> str:
+        """The reason, if there is one, why the last step of a run must not be asked for."""
+        last = run[-1]
+        if self._unsent(driver, run):
+            hidden = ", ".join(sorted(self._graph.rule.network.variables - driver.visible))
+            return f"the adapter does not show in {hidden} if the code has sent a message"
+        if last.target is None and not last.dropped:
+            return f"an assertion of the spec would then fail in {step_text(last.label)}"
+        return ""
+
+    def _unsent(self, driver: GuardDriver, run: list[Edge]) -> bool:
+        """True if a run ends with the delivery of a message that the code was not seen to send."""
+        graph = self._graph
+        network = graph.rule.network
+        last = run[-1]
+        hidden = network.variables - driver.visible
+        if not hidden or last.label.action not in graph.rule.receivers or last.source in graph.came:
+            return False
+        fork = next(edge.source for edge in run if not graph.is_of_design(edge))
+        if last.label.action in network.carriers:
+            return network.lacks_message(last.label, graph.states[fork])
+        return any(graph.named(fork)[name] != graph.named(last.source)[name] for name in hidden)
+
+    def _note(self, run: list[Edge], *, is_new: bool = True) -> None:
+        """Take note of the reaction to the last step of a run."""
+        edge = run[-1]
+        assert edge.seen is not None
+        match edge.seen.reaction:
+            case Reaction.REFUSED if is_new:
+                self._refusals.update(edge.dropped)
+            case Reaction.TAKEN | Reaction.UNSEEN:
+                self._lacked |= dict.fromkeys(sorted(edge.dropped, key=_in_order))
+            case Reaction.FAILED:
+                self._note_failure(run, edge.seen.because)
+
+    def _note_failure(self, run: list[Edge], why: str) -> None:
+        for guard in _guards_of(run):
+            self._failed.setdefault(guard, why)
+
+    def _judge(self, run: list[Edge]) -> None:
+        """Judge a run at whose end a claim seems to be false in the code's state."""
+        seen = run[-1].seen
+        assert seen is not None
+        assert seen.broken is not None
+        claim, hidden = seen.broken
+        is_guessed = any(_reaction(edge) is Reaction.UNSEEN for edge in run)
+        if claim == ASSERTION:
+            self._leave_undecided(run, "the code takes the step, and an assertion fails")
+        elif hidden:
+            why = f"{claim} may be broken, but the adapter does not show {', '.join(hidden)}"
+            self._leave_undecided(run, why)
+        elif is_guessed and self._graph.rule.assumptions.entries:
+            self._leave_undecided(
+                run, f"{claim} breaks, unless a hidden variable rules the run out"
+            )
+        else:
+            self._findings.append(finding_of(self._graph, self._instance, run))
+            self._missing |= dict.fromkeys(_guards_of(run), claim)
+
+    def _leave_undecided(self, run: list[Edge], why: str) -> None:
+        for guard in _guards_of(run):
+            self._undecided.setdefault(guard, why)
+
+    def _is_open(self, edge: Edge) -> bool:
+        """False for a forbidden step that need not be asked for any more."""
+        is_blocking = bool(edge.dropped) and edge.label.action in self._blocking
+        return not is_blocking and self._missing.keys().isdisjoint(edge.dropped)
+
+    def _was_taken(self, edge: Edge) -> bool:
+        return self._is_open(edge) and _reaction(edge) is Reaction.TAKEN
+
+    def _may_be_taken(self, edge: Edge) -> bool:
+        is_settled = (
+            edge.dropped <= self._undecided.keys() and _reaction(edge) is not Reaction.TAKEN
+        )
+        return self._is_open(edge) and edge.dropped <= self._lacked.keys() and not is_settled
+
+    # -- the result --------------------------------------------------------------------------------
+
+    def coverage(self) -> GuardCoverage:
+        """The verdict on each guard that is needed, or that the code may lack to its harm."""
+        graph = self._graph
+        every = {*self._needed, *self._missing, *self._undecided, *self._unfollowed()}
+        guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
+        omissions = list(self._limits())
+        return GuardCoverage(
+            guards=(*guards, *assumed_guards(graph.rule.assumptions)),
+            findings=tuple(self._findings),
+            omissions=tuple(omissions),
+            steps=self._done.steps,
+            is_late=self._is_late,
+        )
+
+    def _unfollowed(self) -> list[Guard]:
+        """The guards that the code lacks, if not all that can come of it is known."""
+        lacked = [guard for guard in self._lacked if not self._graph.rule.is_bound(guard)]
+        failed = [guard for guard in self._failed if guard not in self._unneeded]
+        if self._is_followed or self._is_late:
+            return [guard for guard in lacked if guard in failed]
+        return [guard for guard in lacked if guard not in self._unneeded]
+
+    def _tested(self, guard: Guard) -> TestedGuard:
+        needed = self._needed.get(guard)
+        because = ""
+        if guard in self._missing:
+            verdict = GuardVerdict.MISSING
+        elif because := self._undecided.get(guard) or self._failed.get(guard, ""):
+            verdict = GuardVerdict.UNDECIDED
+        elif guard in self._lacked and self._is_followed:
+            verdict = GuardVerdict.HARMLESS
+        elif guard in self._lacked:
+            verdict = GuardVerdict.UNDECIDED
+            because = "the code takes the step without it, and not all that follows was tried"
+        elif self._refusals[guard]:
+            verdict = GuardVerdict.KEPT
+        else:
+            verdict = GuardVerdict.UNDECIDED
+            because = "the code was not asked for the step"
+        return TestedGuard(
+            action=guard.action,
+            condition=guard.text,
+            verdict=verdict,
+            claim=self._missing.get(guard) or (needed.claim if needed else ""),
+            place=guard.place,
+            refusals=self._refusals[guard],
+            because=because,
+        )
+
+    def _limits(self) -> Iterator[Omission]:
+        rule = self._graph.rule
+        if self._is_sample:
+            yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
+        read = {name for guard in rule.of_network for name in guard.reads & rule.network.variables}
+        yield from OmissionKind.NETWORK_GUARD.each(sorted(read))
+        for guard in self._lacked:
+            is_listed = guard in self._needed or guard in self._missing or guard in self._undecided
+            if not (is_listed or rule.is_bound(guard)):
+                yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
+
+
+def _drops_only(guards: set[Guard], edge: Edge) -> bool:
+    return edge.dropped <= guards
+
+
+def _reaction(edge: Edge) -> Reaction | None:
+    return None if edge.seen is None else edge.seen.reaction
+
+
+def _forbidden(counterexample: Counterexample) -> list[Edge]:
+    return [edge for edge in counterexample.edges if edge.dropped]
+
+
+def _guards_of(run: list[Edge]) -> list[Guard]:
+    return [guard for edge in run for guard in sorted(edge.dropped, key=_in_order)]
+
+
+def _in_order(guard: Guard) -> tuple[str, int, str, str]:
+    return guard.place.file, guard.place.line, guard.action, guard.text
