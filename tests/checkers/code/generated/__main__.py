@@ -1,0 +1,95 @@
+"""Holds Quorate to the three rules of `rules.py`, on the cases of a range of seeds."""
+
+# ruff: noqa: T201 - it is a program
+
+import argparse
+import os
+import sys
+import time
+from collections import Counter, defaultdict
+from dataclasses import replace
+from itertools import groupby
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from .cases import ATTACHMENTS, Case, case_of
+from .rules import Ending, Finding, project_in
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog=f"python -m {__package__}", description=__doc__)
+    parser.add_argument("first", type=int, help="the first seed")
+    parser.add_argument("count", type=int, nargs="?", default=1, help="the number of cases")
+    parser.add_argument("--every", type=int, default=1, help="the distance between two seeds")
+    parser.add_argument("--attach", choices=ATTACHMENTS, help="attach all code in this way")
+    parser.add_argument("--command", choices=["ci", "conform"], help="default: drawn")
+    parser.add_argument("--strict", action=argparse.BooleanOptionalAction, help="default: drawn")
+    parser.add_argument("--write", type=Path, help="only write the first case to this new folder")
+    parser.add_argument("-v", "--verbose", action="store_true", help="show what Quorate has said")
+    options = parser.parse_args()
+    os.environ.setdefault("QUORATE_CONFIRM", "none")
+
+    def drawn(seed: int) -> Case:
+        case = case_of(seed, options.attach)
+        case = replace(case, command=options.command or case.command)
+        return case if options.strict is None else replace(case, is_strict=options.strict)
+
+    if options.write:
+        _write(drawn(options.first), options.write)
+        return 0
+    seeds = range(options.first, options.first + options.count * options.every, options.every)
+    findings = []
+    with TemporaryDirectory() as folder:
+        for subject, cases in groupby(map(drawn, seeds), key=lambda case: case.subject):
+            with project_in(Path(folder, str(subject.seed)), subject) as project:
+                for case in cases:
+                    findings.append(project.judge(case))
+                    _show(findings[-1], verbose=options.verbose)
+    _summarise(findings)
+    return int(any(finding.breaches for finding in findings))
+
+
+def _write(case: Case, folder: Path) -> None:
+    with project_in(folder, case.subject) as project:
+        project.attach(case)
+    print(f"{case.seed}: {case}")
+    for what, run in vars(case.truth).items():
+        steps = ", ".join(f"{move.step}({move.item or ''})" for move in run or ())
+        print(f"{what}: {steps or 'none'}")
+
+
+def _show(finding: Finding, *, verbose: bool) -> None:
+    for breach in finding.breaches:
+        print(f"{finding.case.seed}: {breach} ({finding.case})", flush=True)
+        if verbose:
+            print(*(f"    {line}" for line in breach.said.splitlines()), sep="\n")
+
+
+def _summarise(findings: list[Finding]) -> None:
+    seeds = defaultdict(list)
+    for finding in findings:
+        mistakes = sorted(mutation.mistake.value for mutation in finding.case.mutations)
+        for breach in finding.breaches:
+            seeds[str(breach), " and ".join(mistakes) or "no mutation"].append(finding.case.seed)
+    print("\nbreaches by kind:" if seeds else "\nno breach")
+    for (breach, mistakes), found in sorted(seeds.items()):
+        print(f"{len(found):5}  {breach}; {mistakes}; seeds {' '.join(map(str, found[:4]))}")
+    harmful = [finding for finding in findings if finding.case.truth.is_harmful]
+    right = [finding for finding in findings if finding.case.is_right]
+    breached = sum(bool(finding.breaches) for finding in findings)
+    print(f"{len(findings)} cases: {len(harmful)} harmful, {len(right)} right, {breached} breached")
+    strict = [finding for finding in harmful if finding.case.is_strict]
+    spared = [finding.case.seed for finding in strict if finding.ending is not Ending.FAILED]
+    if strict:
+        share = 1 - len(spared) / len(strict)
+        print(f"strict rules fail {share:.1%} of {len(strict)} harmful mutants; not {spared[:30]}")
+    endings = Counter(finding.ending for finding in right if finding.case.is_strict)
+    for ending, count in endings.most_common():
+        print(f"under strict rules, right code {ending.value} in {count} cases")
+    children = os.times()
+    seconds = time.process_time() + children.children_user + children.children_system
+    print(f"{seconds / len(findings):.2f} processor seconds for each case")
+
+
+if __name__ == "__main__":
+    sys.exit(main())
