@@ -313,7 +313,7 @@ class Conformance:
             (self.cancellations, counted(self.cancellations, "cancellation")),
             (self.lost_answers, counted(self.lost_answers, "lost answer")),
             (schedules, counted(schedules, "schedule")),
-            (self.guard_steps, counted(needed, "needed guard") if needed else "forbidden steps"),
+            (needed or (self.guard_steps and not self.driven), counted(needed, "needed guard")),
         ]
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
 

@@ -41,6 +41,7 @@ from .rule import GuardRule
 _STATES = 5000
 """The most states of the design, and of each search outside it. Those for need share as many."""
 _LEAST_STATES = 250  # of the search for the need of one guard
+_UNNEEDED_STEPS = 1500  # for guards that no claim needs alone
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
 
@@ -192,6 +193,8 @@ class _GuardTester:
         budget = (self._done.most - self._done.steps) * 2 // 3
         chosen: dict[int, list[Edge]] = {}
         for edge in self._in_turn(edges):
+            if edge.dropped <= self._unneeded:
+                budget = min(budget, _UNNEEDED_STEPS)
             budget -= 1 if edge.source in chosen else 1 + len(runs[edge.source])
             if budget < 0:
                 self._is_sample = True
