@@ -220,7 +220,9 @@ class TrustingAdapter(Protocol):
 
         Quorate sometimes takes a step that the spec forbids, such as beginning a transaction twice,
         and expects the code to refuse it. If your clients never do that, write
-        `trusted = ("begin",)`. An entry can also be a kind of action, such as `Kind.TIMEOUT`.
+        `trusted = ("begin",)`. An entry can also be a kind of action, such as `Kind.TIMEOUT`,
+        or one guard as the spec writes it, such as `"begin: client not in self.open"`. In a dict,
+        each entry has its reason, which the report shows.
         """
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property
 
+from ..checkers.code.conformance.guards.result import TestedGuard
 from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
 from ..support.omissions import Omission, OmissionKind, sentences, within
@@ -91,6 +92,7 @@ class ConformanceRow:
     shown: CounterexampleView | None = None
     overlapped: bool = False
     same_node: bool = False
+    guards: tuple[TestedGuard, ...] = ()
     tried: str = ""
     has_nodes: bool = False
     replayed: str = ""

@@ -334,6 +334,7 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         shown=shown,
         overlapped=bool(overlaps and overlaps.cases),
         same_node=bool(overlaps and overlaps.same_node),
+        guards=result.guards,
     )
 
 

@@ -133,6 +133,7 @@ PAGES = {  # each with the pages whose files it continues
     "tla-in-python.md": (),
     "language.md": (),
     "conformance.md": (),
+    "guards.md": (),
     "interleaving.md": (),
     "threads.md": (),
     "how-to/add-a-protocol.md": ("ci.md",),

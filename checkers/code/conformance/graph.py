@@ -19,6 +19,7 @@ from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.partial_states import Named
 from ...specs.explorer.queries.graph import StateGraph
 from .guards.network import Network
+from .guards.sample import sampled_steps
 from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
@@ -63,7 +64,7 @@ class SpecGraph:
 
     @cached_property
     def _network(self) -> Network:
-        return Network.of(self.graph)
+        return Network.of(self.graph, sampled_steps(self.graph))
 
     def may_ask(self, state: int, label: Label) -> bool:
         """False if a step is forbidden as its message is not on its way, or by an assumption."""

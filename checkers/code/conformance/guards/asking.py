@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -27,7 +26,6 @@ from ...judge.messages import only_lacks
 from .graph import ASSERTION, BrokenClaim, Edge, Observation, Reaction, UnguardedGraph
 
 _REFUSED = Observation(Reaction.REFUSED)
-_TYPE_INVARIANT = re.compile(r"type", re.IGNORECASE)
 
 
 class GivenUp(Exception):
@@ -234,10 +232,7 @@ class GuardDriver:
         graph = self._graph
         semantics = graph.semantics
         dropped = (guard for step in (*self.path, edge) for guard in step.dropped)
-        is_beyond_bounds = bool(names) and any(map(graph.rule.is_bound, dropped))
-        for name in names:
-            if is_beyond_bounds and _TYPE_INVARIANT.match(name):
-                continue
+        for name in graph.rule.counting(names, dropped):
             numbers = [edge.source, like] if semantics.safety[name].of_steps else [like]
             try:
                 holds, read = semantics.claim_with(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from .....harness.assumptions import Assumptions
@@ -56,9 +56,11 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
 
 
-def assumed_guards(assumptions: Assumptions) -> Iterator[TestedGuard]:
-    """An entry for each assumption that an adapter declares."""
+def assumed_guards(assumptions: Assumptions, actions: Mapping[str, Kind]) -> Iterator[TestedGuard]:
+    """An entry for each assumption that an adapter declares about some actions."""
     for entry in assumptions.entries:
         action = entry.action
+        if action not in (*actions, *actions.values()):
+            continue
         name = f"every {action.value} step" if isinstance(action, Kind) else action
         yield TestedGuard(name, entry.condition, GuardVerdict.ASSUMED, because=entry.because)

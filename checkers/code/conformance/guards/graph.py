@@ -12,7 +12,7 @@ from enum import Enum
 from itertools import count, islice
 from typing import NamedTuple
 
-from .....language.base.kinds import TrapKind
+from .....language.base.kinds import Kind, TrapKind
 from .....language.guards import Guard, UnguardedSemantics, UnguardedStep
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
@@ -167,7 +167,9 @@ class UnguardedGraph:
         if source not in self._edges:
             self.tick()
             steps = dict.fromkeys(self._steps(self.states[source]))
-            self._edges[source] = [self._edge(source, step) for step in steps]
+            restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
+            possible = (x for x in steps if not self.rule.downtime.rules_out(x, restarts))
+            self._edges[source] = [self._edge(source, step) for step in possible]
         return self._edges[source]
 
     def _steps(self, state: State) -> Iterator[UnguardedStep]:
@@ -217,7 +219,7 @@ class UnguardedGraph:
         except Trapped:
             return False
 
-    def violation(self, edge: Edge) -> str:
+    def _violation(self, edge: Edge, came: dict[int, Edge]) -> str:
         """The claim that an edge was seen to break, or else is expected to; empty if none."""
         if edge.seen is not None and edge.seen.broken is not None:
             return edge.seen.broken.name
@@ -225,7 +227,10 @@ class UnguardedGraph:
             return ""
         if edge.target is None:
             return ASSERTION if edge.trap is TrapKind.ASSERT and self.has_assertions else ""
-        return next(iter(self.false_claims(edge.source, edge.target)), "")
+        if not (false := self.false_claims(edge.source, edge.target)):
+            return ""
+        dropped = (guard for step in self.run_over(edge, came) for guard in step.dropped)
+        return next(iter(self.rule.counting(false, dropped)), "")
 
     def search(
         self, seeds: Iterable[Edge], is_usable: Callable[[Edge], bool], most: int
@@ -244,7 +249,7 @@ class UnguardedGraph:
                 depth, _, edge = heapq.heappop(heap)
                 if edge.is_closed or (edge.dropped and not is_usable(edge)):
                     continue
-                if claim := self.violation(edge):
+                if claim := self._violation(edge, came):
                     return SearchResult(Counterexample(self.run_over(edge, came), claim), True)
                 end = edge.end
                 if end is None or end in came or end in self.came:

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from .....harness.lockstep.torn_steps import holds_message
 from .....language.base.kinds import Kind
@@ -14,19 +13,13 @@ from .....language.values.labels import Label
 from .....traces.claims.disabled import FalseGuard
 from .....traces.display.events import message_of
 from ....specs.explorer.queries.graph import StateGraph
+from .sample import SampledStep
 
-_SAMPLED_STATES = 400
 _USUAL_NAME = re.compile(
     r"(.*_)?(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
     re.IGNORECASE,
 )
 _NEGATION = re.compile(r"^not\b|\bnot in\b|^~|\\notin")
-
-
-class _Edge(NamedTuple):
-    before: State
-    label: Label
-    after: State
 
 
 @dataclass(frozen=True)
@@ -37,8 +30,8 @@ class Network:
     carriers: Mapping[str, frozenset[int]]
 
     @classmethod
-    def of(cls, graph: StateGraph) -> Network:
-        """Learn from a sample of steps.
+    def of(cls, graph: StateGraph, sample: Iterable[list[SampledStep]]) -> Network:
+        """Learn from the steps of each action.
 
         A variable counts if a delivery always finds its message there, or else empties it. So does
         one with a usual name, such as `msgs`. In a spec that marks no action as a delivery, any
@@ -49,19 +42,15 @@ class Network:
         named = frozenset(at for at, name in enumerate(names) if _USUAL_NAME.fullmatch(name))
         has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
         kind = Kind.DELIVER if has_deliveries else Kind.INTERNAL
-        by_action: dict[str, list[_Edge]] = {}
-        for edge in _sample(graph):
-            if edge.label.kind is kind:
-                by_action.setdefault(edge.label.action, []).append(edge)
+        start = graph.state(int(graph.initial[0]))
         found = set(named)
         carriers = {}
-        for action, edges in by_action.items():
-            start = graph.state(int(graph.initial[0]))
-            if own := _carriers(edges, start, named):
-                carriers[action] = own
+        for steps in (steps for steps in sample if steps[0].label.kind is kind):
+            if own := _carriers(steps, start, named):
+                carriers[steps[0].label.action] = own
                 found |= own
             elif has_deliveries and not named:
-                found |= _emptied(edges, start)
+                found |= _emptied(steps, start)
         return cls(frozenset(names[at] for at in found), carriers)
 
     def lacks_message(self, label: Label, state: State) -> bool:
@@ -75,14 +64,6 @@ class Network:
         return not self.variables.isdisjoint(words) and not _NEGATION.search(guard.text)
 
 
-def _sample(graph: StateGraph) -> Iterator[_Edge]:
-    stride = 1 + graph.expanded // _SAMPLED_STATES
-    for number in range(0, graph.expanded, stride):
-        for label, target in zip(graph.labels(number), graph.targets(number), strict=True):
-            if label.kind in (Kind.DELIVER, Kind.INTERNAL):
-                yield _Edge(graph.state(number), label, graph.state(target))
-
-
 def _message(label: Label) -> Value:
     """The record among a step's arguments or, in a delivery, the last of them."""
     record = message_of(label)
@@ -91,30 +72,30 @@ def _message(label: Label) -> Value:
     return record
 
 
-def _carriers(edges: list[_Edge], start: State, named: frozenset[int]) -> frozenset[int]:
+def _carriers(steps: list[SampledStep], start: State, named: frozenset[int]) -> frozenset[int]:
     """The variables that have an action's message before each of its steps, and not at first."""
-    pairs = [(edge, _message(edge.label)) for edge in edges]
+    pairs = [(step, _message(step.label)) for step in steps]
     if any(message is None for _, message in pairs):
         return frozenset()
     holding = frozenset(
         at
         for at, first in enumerate(start)
-        if all(holds_message(edge.before[at], message) for edge, message in pairs)
+        if all(holds_message(step.before[at], message) for step, message in pairs)
         and not all(holds_message(first, message) for _, message in pairs)
     )
     taken_from = frozenset(
         at
         for at in holding
-        if not all(holds_message(edge.after[at], message) for edge, message in pairs)
+        if not all(holds_message(step.after[at], message) for step, message in pairs)
     )
     return holding & named or taken_from or holding
 
 
-def _emptied(edges: list[_Edge], start: State) -> set[int]:
+def _emptied(steps: list[SampledStep], start: State) -> set[int]:
     """The variables that some step gives their first value again."""
     return {
         at
-        for edge in edges
+        for step in steps
         for at, first in enumerate(start)
-        if edge.before[at] != first and edge.after[at] == first
+        if step.before[at] != first and step.after[at] == first
     }

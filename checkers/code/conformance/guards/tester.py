@@ -139,7 +139,7 @@ class _GuardTester:
             found, is_complete = self._graph.search(edges, partial(_drops_only, {guard}), most)
             if found is not None:
                 self._needed[guard] = found
-            elif is_complete:
+            elif is_complete or self._graph.rule.is_bound(guard):
                 self._unneeded.add(guard)
 
     # -- on the code -------------------------------------------------------------------------------
@@ -241,8 +241,8 @@ class _GuardTester:
             end = seen.target
             if seen.broken or end is None or end in came or end in graph.came:
                 continue
-            if any(map(graph.rule.is_bound, edge.dropped)):
-                continue  # Larger instances are the work of another stage.
+            if self._leaves_bounds(edge):
+                continue
             if self._done.steps >= self._done.most:
                 return
             came[end] = edge
@@ -376,14 +376,20 @@ class _GuardTester:
         is_blocking = bool(edge.dropped) and edge.label.action in self._blocking
         return not is_blocking and self._missing.keys().isdisjoint(edge.dropped)
 
+    def _leaves_bounds(self, edge: Edge) -> bool:
+        """True for a step beyond a mere bound. Larger instances are the work of another stage."""
+        return any(map(self._graph.rule.is_bound, edge.dropped & self._unneeded))
+
     def _was_taken(self, edge: Edge) -> bool:
-        return self._is_open(edge) and _reaction(edge) is Reaction.TAKEN
+        return _reaction(edge) is Reaction.TAKEN and self._may_be_taken(edge)
 
     def _may_be_taken(self, edge: Edge) -> bool:
-        is_settled = (
-            edge.dropped <= self._undecided.keys() and _reaction(edge) is not Reaction.TAKEN
+        if not (edge.dropped <= self._lacked.keys() and self._is_open(edge)):
+            return False
+        is_settled = edge.dropped <= self._undecided.keys()
+        return not self._leaves_bounds(edge) and (
+            _reaction(edge) is Reaction.TAKEN or not is_settled
         )
-        return self._is_open(edge) and edge.dropped <= self._lacked.keys() and not is_settled
 
     # -- the result --------------------------------------------------------------------------------
 
@@ -394,7 +400,7 @@ class _GuardTester:
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
         omissions = list(self._limits())
         return GuardCoverage(
-            guards=(*guards, *assumed_guards(graph.rule.assumptions)),
+            guards=(*guards, *assumed_guards(graph.rule.assumptions, graph.semantics.actions)),
             findings=tuple(self._findings),
             omissions=tuple(omissions),
             steps=self._done.steps,
@@ -440,8 +446,8 @@ class _GuardTester:
         rule = self._graph.rule
         if self._is_sample:
             yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
-        read = {name for guard in rule.of_network for name in guard.reads & rule.network.variables}
-        yield from OmissionKind.NETWORK_GUARD.each(sorted(read))
+        yield from OmissionKind.NETWORK_GUARD.each(sorted(rule.awaited))
+        yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
         for guard in self._lacked:
             is_listed = guard in self._needed or guard in self._missing or guard in self._undecided
             if not (is_listed or rule.is_bound(guard)):

@@ -1,0 +1,40 @@
+"""A sample of a design's steps, from which the roles of its variables are learnt."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+import numpy as np
+
+from .....language.values.core import State
+from .....language.values.labels import Label
+from ....specs.explorer.queries.graph import StateGraph
+
+_PER_ACTION = 60
+
+
+class SampledStep(NamedTuple):
+    """A step with its two states."""
+
+    before: State
+    label: Label
+    after: State
+
+    @property
+    def changed(self) -> set[int]:
+        """The positions of the variables that the step changes."""
+        return {at for at, value in enumerate(self.before) if value != self.after[at]}
+
+
+def sampled_steps(graph: StateGraph) -> Iterator[list[SampledStep]]:
+    """Yield some steps of each action that has any, spread over the graph."""
+    for action in np.unique(graph.action):
+        edges = np.flatnonzero(graph.action == action)
+        steps = []
+        for edge in edges[:: 1 + len(edges) // _PER_ACTION].tolist():
+            source = graph.source.item(edge)
+            label = graph.labels(source)[edge - graph.first.item(source)]
+            after = graph.state(graph.target.item(edge))
+            steps.append(SampledStep(graph.state(source), label, after))
+        yield steps
