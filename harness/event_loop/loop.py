@@ -39,6 +39,7 @@ from .frames import (
     responsible_line,
 )
 from .hosts import Hosts
+from .patience import Patience
 from .schedule import STALL
 from .scheduler import (
     NEVER,
@@ -74,18 +75,16 @@ _call_soon = vars(asyncio.BaseEventLoop)["_call_soon"]
 _SPINNING = 2000  # turns
 _NUMBER = re.compile(r"#\d+|(?<= job) \d+|(?<= thread) \d+")
 """The part of a label that tells the tasks, threads or jobs of one function apart."""
-PATIENCE = 600.0
-"""Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
 
 
 @dataclass(eq=False, slots=True)
 class _Idler:
-    """A call of `SimulatedLoop.idle`. `limit` is set once its task has waited for long."""
+    """A call of `SimulatedLoop.idle`. `patience` is made once its task waits for a timer."""
 
     future: asyncio.Future[None]
     task: asyncio.Future[Any] | None
     began: float
-    limit: float = 0.0
+    patience: Patience | None = None
 
 
 class DeterministicTask(asyncio.Task[Any]):
@@ -281,7 +280,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     def idle(self, task: asyncio.Future[Any] | None = None) -> asyncio.Future[None]:
         """A future that is done once only a timer can change anything, or the loop only spins.
 
-        With a task, timers fire until it is done, or has waited longer than `PATIENCE`.
+        With a task, timers fire until it is done, or its `Patience` has ended.
         """
         self._idlers.append(idler := _Idler(asyncio.Future(loop=self), task, self.scheduler.now))
         self._restless = 0
@@ -291,10 +290,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """Wake only one: what it goes on to do ends the idleness that the others wait for."""
         for idler in reversed(self._idlers):
             if idler.task is not None and not idler.task.done():
-                if next_timer < idler.began + PATIENCE:
-                    continue
-                idler.limit = idler.limit or max(self.deadlines(), default=0) + 1
-                if next_timer < idler.limit:
+                idler.patience = idler.patience or Patience(self, [idler.task], idler.began)
+                if next_timer < idler.patience.until or idler.patience.extend():
                     continue
             elif self.sleep is not None and self.sleep.first_miss:
                 return True  # Whoever waits would wake the loop, which is not idle then.

@@ -22,7 +22,8 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from .frames import await_stack, innermost_line
-from .loop import PATIENCE, SimulatedLoop
+from .loop import SimulatedLoop
+from .patience import PATIENCE, Patience
 from .scheduler import TASK_GROUP, TaskGroup
 from .threaded.threads import ThreadedService, in_thread
 
@@ -181,18 +182,19 @@ class SessionDriver:
     async def finished(self, tasks: Collection[asyncio.Task[Any]]) -> None:
         """Wait until tasks are done or blocked, or one has raised.
 
-        They are blocked if no step begins or ends within `PATIENCE` and the timers that run then.
+        They are blocked if no step begins or ends within their `Patience`.
         """
         loop = self.loop
         await loop.idle()
         since = loop.time()
-        while not await self._end_by(tasks, since + PATIENCE):
-            last = max(loop.deadlines(), default=None)
-            if self._progressed <= since and last and await self._end_by(tasks, last + 1):
+        patience = Patience(loop, tasks, since)
+        while not await self._end_by(tasks, patience.until):
+            await loop.idle()  # A task that has just woken has not yet set its next timer.
+            if self._progressed > since:
+                since = self._progressed
+                patience = Patience(loop, tasks, since)
+            elif not patience.extend():
                 return
-            if self._progressed <= since:
-                return
-            since = self._progressed
 
     async def _end_by(self, tasks: Collection[asyncio.Task[Any]], limit: float) -> bool:
         """Wait for tasks until a time. True if all are done, or one has raised."""

@@ -26,7 +26,8 @@ from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
-from ..event_loop.loop import PATIENCE, DeterministicTask, SimulatedLoop
+from ..event_loop.loop import DeterministicTask, SimulatedLoop
+from ..event_loop.patience import PATIENCE
 from ..event_loop.real_sockets import watching_first
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup

@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import itertools
 import math
 import random
 import subprocess
@@ -192,6 +193,23 @@ def test_a_long_sleep_is_waited_for_and_a_step_that_blocks_is_refused(started):
         started(Blocked()).step(ADD, {"count": 0}, {"count": 0})
 
 
+class BackingOff(Blocked):
+    async def apply(self, label, before, after):
+        attempts, seconds = self.work
+        for _ in range(attempts):
+            await asyncio.sleep(seconds)
+
+
+@pytest.mark.parametrize("work", [(30, 60), (3000, 1)])
+def test_many_short_sleeps_are_waited_for(work, started):
+    assert started(BackingOff(*work)).step(ADD, {"count": 0}, {"count": 0}) == {"count": 0}
+
+
+def test_a_step_that_retries_without_end_is_refused(started):
+    with pytest.raises(ReplayStopped, match="it waits for ever"):
+        started(BackingOff(10**9, 60)).step(ADD, {"count": 0}, {"count": 0})
+
+
 class Signalled(Counter):
     """Waits for an event that a thread sets, through the loop's method that `work` names."""
 
@@ -290,7 +308,9 @@ class Sleeper(Counter):
         ([[330]] * 5, True),
         ([[1], [7200], [86_400], [86_400]], True),
         ([[1, 86_400]], True),
-        ([[330], [100] * 100], False),
+        ([[330], [100] * 100], True),
+        ([[60] * 30], True),
+        ([[330], itertools.repeat(100)], False),
     ],
 )
 def test_each_step_of_a_task_has_its_own_patience(steps, ends):
