@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Self
 
 from ..support.memory import size
 from ..support.omissions import Omission
+from ..support.results import TestedCode
 
 if TYPE_CHECKING:
     from ..checkers.specs.explorer.bfs.search import SearchProgress
@@ -46,6 +47,8 @@ class Observer:
         self.notes: list[str] = []
         self.doubts: list[Omission] = []
         """The doubts about the call itself, which no engine knows of."""
+        self.tested: dict[object, TestedCode] = {}
+        """The code that the call has loaded in order to test it."""
 
     def noted(self, text: str) -> None:
         """React to a new note."""

@@ -1,18 +1,14 @@
-"""Makes the programs that `--against` names. Each is built once in a call, and ends with it."""
+"""Makes the code that `--against` names once in a call. A program ends with the call."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from ..harness.nodes.events import NodeSystem
 
 EXEC = "exec:"
 """The prefix of a command in place of an implementation's name."""
 
-_calls: list[dict[Hashable, NodeSystem]] = []
+_calls: list[dict[Hashable, object]] = []
 
 
 @contextmanager
@@ -22,19 +18,20 @@ def ending_programs() -> Iterator[None]:
     try:
         yield
     finally:
-        for program in _calls.pop().values():
-            program.close()
+        if made := _calls.pop():
+            from ..harness.nodes.events import NodeSystem
+
+            for code in made.values():
+                if isinstance(code, NodeSystem):
+                    code.close()
 
 
 def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
-    """Make some code. If it is a program, the same key gives it again during this call."""
-    from ..harness.nodes.events import NodeSystem
-
+    """Make some code. The same key gives it again during this call."""
     kept = _calls[-1] if _calls else {}
-    code = kept.get(key) or make()
-    if isinstance(code, NodeSystem):
-        kept[key] = code
-    return code
+    if key not in kept:
+        kept[key] = make()
+    return kept[key]
 
 
 def program_of(command: str | tuple[str, ...], build: tuple[str, ...], folder: str) -> object:

@@ -49,17 +49,22 @@ class Result(CommandResult[Evidence]):
 
     `status` is the command's exit status, and `outcome` and `reason` are its first line. `doubts`
     could turn the outcome, `evidence` is what the engines found, and `notes` are the notes and
-    warnings that the command prints on stderr.
+    warnings that the command prints on stderr. `tested_files` are those of the code under test.
     """
 
     notes: tuple[str, ...] = ()
+    tested_files: tuple[str, ...] = field(default=(), kw_only=True)
 
     @classmethod
     def of(cls, verdict: CommandResult[Evidence]) -> Self:
         """A verdict with the notes of the call that has reached it, and with its doubts."""
         observer = current_observer()
         known = {omission.subject for omission in verdict.omissions}
-        doubts = (doubt for doubt in observer.doubts if doubt.subject not in known)
+        tested = observer.tested.values()
+        own = dict.fromkeys(
+            [*observer.doubts, *(doubt for code in tested for doubt in code.doubts)]
+        )
+        doubts = (doubt for doubt in own if doubt.subject not in known)
         return cls(
             status=verdict.status,
             outcome=verdict.outcome,
@@ -68,6 +73,7 @@ class Result(CommandResult[Evidence]):
             covered=verdict.covered,
             omissions=(*verdict.omissions, *doubts),
             notes=tuple(observer.notes),
+            tested_files=tuple(sorted({file for code in tested for file in code.files})),
         )
 
     @cached_property
@@ -82,6 +88,8 @@ class Result(CommandResult[Evidence]):
             document = dict(self._document())
         if errors := distinct_errors(self._spec_errors()):
             document["spec_errors"] = errors
+        if self.tested_files:
+            document["tested_files"] = self.tested_files
         document |= omission_keys(self.omissions)
         return dict(json.loads(json.dumps(document)))  # with lists for tuples, as a reader gets it
 

@@ -48,6 +48,11 @@ class ImplementationResults:
         return f"{told}: {self.campaign.result.tried}"
 
     @property
+    def files(self) -> list[str]:
+        """The files that were tested."""
+        return sorted({file for job in self.judged for file in job.tested.files})
+
+    @property
     def remarks(self) -> tuple[str, ...]:
         """The `remarks` of its campaign."""
         if self.nodes:

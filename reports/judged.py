@@ -9,7 +9,7 @@ from pathlib import Path
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
 from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine
-from ..support.results import Status, VerdictEnum
+from ..support.results import Status, TestedCode, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
 from ..traces.statements import StatementRow
@@ -110,6 +110,8 @@ class JobResult:
     """The doubts about code whose process had to be killed."""
     statements: tuple[StatementRow, ...] = ()
     """The requests to servers in the steps at which the code diverges."""
+    tested: TestedCode = field(default_factory=TestedCode)
+    """The files of the implementation."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -152,7 +154,8 @@ class JobResult:
         """The limits and doubts of the verdict."""
         if self.is_untested:
             return (OmissionKind.UNTESTED_CODE.of(self.reason),)
-        return self.evidence.omissions if self.evidence else self.doubts_without_evidence
+        own = self.evidence.omissions if self.evidence else self.doubts_without_evidence
+        return (*own, *self.tested.doubts)
 
     @property
     def document(self) -> Json:

@@ -53,6 +53,14 @@ class StrVerdictEnum(str, VerdictEnum):
 
 
 @dataclass(frozen=True)
+class TestedCode:
+    """The `files` of some code under test, as they are shown, and the `doubts` about them."""
+
+    files: tuple[str, ...] = ()
+    doubts: tuple[Omission, ...] = ()
+
+
+@dataclass(frozen=True)
 class CommandResult(Generic[Evidence]):
     """The result of any command.
 

@@ -244,6 +244,14 @@ def doubt_imports(name: str, folder: Path) -> None:
                 doubts.append(doubt)
 
 
+def is_outdated(name: str) -> bool:
+    """True if a loaded module of the user's was made from another text than its file has now."""
+    record = _imported.get(name)
+    if _current is None or record is None or sys.modules.get(name) is not record.module:
+        return False
+    return record.is_edited or has_old_function(record.module)
+
+
 def require_unedited(spec: type[Spec]) -> None:
     """Raise UsageError if the compiler would read another text than a class was made from."""
     flawed = with_flaws(spec)

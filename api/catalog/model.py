@@ -344,6 +344,11 @@ class Model(abc.ABC):
         """True if an implementation is given by its command."""
         return self._program(name) is not None
 
+    def program_files(self, name: str) -> list[str]:
+        """The files that the command of an implementation names; none for code in Python."""
+        program: Any = self._program(name) or held(name)
+        return program.named_files() if hasattr(program, "named_files") else []
+
     def nodes(self, name: str) -> NodeSystem | None:
         """The free nodes that a name stands for. Raises UsageError for a program that fails.
 
@@ -443,12 +448,15 @@ def needs_adapter(name: str) -> AdapterNeeded:
 
 
 def _made(name: str, code: Any) -> Any:
-    """The object that a class or a function makes, or else `code` itself. Raises UsageError."""
+    """The object that a class or a function makes once in a call, or else `code` itself.
+
+    Raises UsageError.
+    """
     is_factory = isinstance(code, type | FunctionType | MethodType | functools.partial)
     if not is_factory or (isinstance(code, type) and issubclass(code, FreeNode)):
         return code
     try:
-        return kept_for_call((name, id(code)), code)
+        return kept_for_call((name, code), code)
     except Exception as error:  # noqa: BLE001 - the user's code raises anything
         raise UsageError(f"{name}: {error_line(error)}") from None
 

@@ -42,6 +42,7 @@ from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.pools import pool_for_manifests, require_one_of
 from ..spec_errors import SpecErrorEntry
+from ..tested_code import note_jobs
 
 
 @dataclass(frozen=True, repr=False, eq=False)
@@ -154,6 +155,7 @@ def judge_project(
         judged += judge_implementations(
             manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
         )
+    note_jobs(judged)
     judged = [TypedJobResult(**vars(job)) for job in judged]
     saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
     traces = tuple(kept_traces(saved))
@@ -237,6 +239,7 @@ def _implementation_json(job: JobResult) -> Json:
         "surprises": [*job.surprises, *job.details],
         "places": [asdict(line) for line in job.lines],
         "statements": statements_json(job.statements),
+        "tested_files": list(job.tested.files),
         "readings": [reading.text for reading in job.readings],
         "problem": job.problem or None,
         "cached": job.cached,

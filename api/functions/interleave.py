@@ -21,7 +21,7 @@ from ..arguments import PathLike
 from ..calls import api_function
 from ..catalog.loading import load_module, member, split
 from ..catalog.notebooks import require_source
-from ..catalog.objects import held
+from ..catalog.objects import held, module_of
 from ..catalog.releases.packages import importing_releases
 from ..figures import Figure
 from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
@@ -29,6 +29,7 @@ from ..judging.schedules import judge_schedules
 from ..observer import notify
 from ..progress import ProgressCallback
 from ..results import Result
+from ..tested_code import note_module
 
 MOST_PREEMPTIONS = 1000
 
@@ -137,14 +138,16 @@ def _function_named(program: str) -> Callable[[], object]:
     except UsageError:
         raise UsageError(f"{program!r} is not FILE.py:FUNCTION or MODULE:FUNCTION") from None
     function = held(program)
+    module = load_module(place) if function is None else module_of(function)
     if function is None:
-        function = member(load_module(place), name, "function")
+        function = member(module, name, "function")
     if not callable(function) or inspect.isclass(function) or _is_generator(function):
         raise UsageError(f"{name} in {place} is not an `async def` or a `def` without `yield`")
     try:
         signature_of(function, follow_wrapped=False).bind()
     except TypeError as error:
         raise UsageError(f"{name} in {place} must run without arguments: {error}") from None
+    note_module(module)
     return function
 
 

@@ -32,6 +32,7 @@ from ..results import Result
 from ..running.instances import build, free_nodes
 from ..running.second_opinion import require_same
 from ..spec_errors import FailedCheck, failures_of
+from ..tested_code import note_implementation
 
 if TYPE_CHECKING:
     from ...checkers.specs.mutation.judging import MutantVerdict, MutationBaseline
@@ -116,6 +117,7 @@ def mutate(
         raise needs_adapter(name)
     if model.is_program(name):
         raise UsageError(f"{name} is a program, and only code in Python can be mutated")
+    note_implementation(model, name)
     of_code = CodeMutationOptions(name, most, paths, workers)
     return mutate_model(model, names, of_code)
 

@@ -40,6 +40,7 @@ from ..kept_traces import KeptTrace, kept_traces
 from ..observer import current_observer
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
+from ..tested_code import note_jobs
 
 DEFAULT_OUT = Path("quorate-report.html")
 
@@ -147,7 +148,8 @@ def report_on(
         )
         found = in_order([*review.changes, *changes(earlier.facts, facts_of(protocols))])
         contents = replace(contents, since=review.since, changes=found, promises=review.promises)
-    jobs = (job for protocol in protocols for job in protocol.judged)
+    jobs = [job for protocol in protocols for job in protocol.judged]
+    note_jobs(jobs)
     traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
     return replace(ReportResult.of(_verdict(contents)), _traces=traces)
 

@@ -28,7 +28,7 @@ from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind, SourceLine, sentences
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import Status, TestedCode
 from ...support.stalls import WorkerStalled
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
@@ -48,6 +48,7 @@ from ..running.instances import CORRECT, free_nodes
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
 from ..spec_errors import entries_of
+from ..tested_code import files_of_implementation
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
@@ -157,12 +158,14 @@ def judge_code(
     try:
         model = from_manifest(case.manifest).for_code(case.code.name)
         if (system := free_nodes(model, case.code.name)) is not None:
-            return _of_nodes(case, model, system, limits, trace_dir)
+            found = _of_nodes(case, model, system, limits, trace_dir)
+            return replace(found, tested=_tested(model, case.code.name))
         source = _source(model, case.code.name) if cache else None
         if case.trace is None:
             found = _driven(case, model, limits, trace_dir)
         else:
             found = _replayed(case, model, case.trace)
+        found = replace(found, tested=_tested(model, case.code.name))
         if source is not None and source == _source(model, case.code.name):
             _keep(_key(case, model, limits, source), found)
     except (UsageError, SpecErrors, SpecProblem) as error:
@@ -170,6 +173,13 @@ def judge_code(
     except CapacityLimitReached as limit:
         return case.unanswered(str(limit))
     return found
+
+
+def _tested(model: Model, name: str) -> TestedCode:
+    """The files of an implementation, or of the one behind a lift."""
+    if (lift := lift_of(model, name)) is not None:
+        return files_of_implementation(lift.target, lift.implementation)
+    return files_of_implementation(model, name)
 
 
 def _of_nodes(
@@ -237,6 +247,7 @@ def _recalled(
         reason=entry.reason,
         readings=entry.readings,
         cached=True,
+        tested=_tested(model, case.code.name),
     )
     return replace(result, instance=entry.instance, listed_as=entry.listed_as)
 

@@ -15,6 +15,7 @@ from ...traces.trace import Setting, stored
 from ..catalog.model import Model
 from ..catalog.settings import typed_parameters
 from ..observer import doing, running_user_code
+from ..tested_code import note_implementation
 
 CORRECT = "/correct"
 """Suffix of an implementation's name that switches all its flaws off."""
@@ -93,14 +94,19 @@ def with_flaws(model: Model, instance: Instance, flaws: tuple[str, ...]) -> Inst
 
 def free_nodes(model: Model, against: str) -> NodeSystem | None:
     """The free nodes that `--against` names; None for an adapter. Raises UsageError."""
+    name = against.removesuffix(CORRECT)
     with running_user_code():
-        return model.nodes(against.removesuffix(CORRECT))
+        system = model.nodes(name)
+    if system is not None:
+        note_implementation(model, name)
+    return system
 
 
 def implementation(
     model: Model, against: str, flaws: tuple[str, ...]
 ) -> tuple[Adapter, tuple[str, ...]]:
     """Return the adapter for `--against` and the flaws to switch on in it. Raises UsageError."""
-    if against.endswith(CORRECT):
-        return model.adapter(against.removesuffix(CORRECT)), ()
-    return model.adapter(against), flaws
+    name = against.removesuffix(CORRECT)
+    adapter = model.adapter(name)
+    note_implementation(model, name)
+    return adapter, flaws if name == against else ()

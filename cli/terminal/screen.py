@@ -83,10 +83,17 @@ def present(
     if is_quiet():
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
-        lines = _laid_out([first, *doubts], list(details(result.evidence)), file, whole=whole)
+        parts = [*details(result.evidence), *_tested_files(result)]
+        lines = _laid_out([first, *doubts], parts, file, whole=whole)
     end()
     with tolerating_closed_output():
         print_lines(lines, console_for(file))
+
+
+def _tested_files(result: CommandResult[E]) -> Iterator[Line]:
+    """Under `-v`, the files of the code under test."""
+    if is_verbose() and (files := getattr(result, "tested_files", ())):
+        yield f"files tested: {', '.join(files)}"
 
 
 def _laid_out(

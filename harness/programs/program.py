@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shlex
+import sys
 import weakref
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
@@ -68,6 +69,12 @@ class Program(NodeSystem, ExternalAdapter):
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def named_files(self) -> list[str]:
+        """The files that the command names."""
+        command = self._launcher.command
+        paths = (os.path.normpath(command.cwd / word) for word in command.words)
+        return [path for path in paths if os.path.isfile(path) and path != sys.executable]
 
     def has_nodes(self) -> bool:
         """False for a step-by-step adapter. The program is built and started to find out."""

@@ -609,6 +609,16 @@ class OmissionKind(BaseKind):
         "{}",
         "give modules different names, or run this in a new process",
     )
+    HIDDEN_FILE = (
+        _DOUBT,
+        "the code has used {}, which differs",
+        "remove the other copy, or install the project with `pip install -e`",
+    )
+    EDITED_FILE = (
+        _DOUBT,
+        "{} has changed since it was imported, so its earlier code was tested",
+        "reload the module, or give the code's name in place of the object",
+    )
     UNUSED_RELEASE = (
         _DOUBT,
         "{} was not used, since this process had imported that library",
