@@ -83,7 +83,7 @@ def present(
     if is_quiet():
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
-        parts = [*details(result.evidence), *_tested_files(result)]
+        parts = [*_tested_files(result), *details(result.evidence)]
         lines = _laid_out([first, *doubts], parts, file, whole=whole)
     end()
     with tolerating_closed_output():

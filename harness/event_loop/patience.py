@@ -7,12 +7,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from .frames import await_chain
-
-if TYPE_CHECKING:
-    from .loop import SimulatedLoop
 
 PATIENCE = 600.0
 """Virtual seconds before which no step counts as blocked."""
@@ -22,10 +19,17 @@ _TURNS_WHILE_COUNTING = 50_000
 """Those of a step whose local integers keep changing, as in a loop over attempts."""
 
 
+class _Loop(Protocol):
+    turns: int
+
+    def deadlines(self) -> list[float]:
+        """The times at which timers fire."""
+
+
 class Patience:
     """The virtual time `until` which some tasks are waited for."""
 
-    def __init__(self, loop: SimulatedLoop, tasks: Collection[Any], began: float) -> None:
+    def __init__(self, loop: _Loop, tasks: Collection[Any], began: float) -> None:
         self.until = began + PATIENCE
         self._loop = loop
         self._tasks = tasks
