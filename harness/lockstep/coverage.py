@@ -6,7 +6,9 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from ...language.base.kinds import Kind
 from ...language.values.core import Value
+from ...language.values.labels import Label
 from ...language.values.tla import TlaVariable
 from ...support.omissions import Omission, OmissionKind
 from ...traces.differences import (
@@ -33,6 +35,8 @@ class ComparedVariableCounts:
     """Kinds of effect, each true if some session looked at it."""
     stepped: set[str] = field(default_factory=set)
     """The variables that were shown after a step, and not only at the start."""
+    unseen: set[tuple[str, str]] = field(default_factory=set)
+    """Each variable that was not shown in full, with an action that changed it or could lose it."""
     changed: bool = False
     """True once a step has changed the spec's state."""
     moved: bool = False
@@ -56,10 +60,15 @@ class ComparedVariableCounts:
         whole = [name for name in variables if name not in self.times]
         return whole + sorted(set().union(*self.hidden.values()))
 
-    def note_step(self, before: Named, after: Named, shown: Named) -> None:
+    def note_step(self, label: Label, before: Named, after: Named, shown: Named) -> None:
         """Take note of a step after which the states agree."""
         if new := shown.keys() - self.stepped:
             self.stepped.update(name for name in new if shows_anything(shown[name]))
+        may_lose = label.kind in (Kind.CRASH, Kind.RESTART)
+        for name, value in after.items():
+            is_hidden = name not in self.times or self.hidden[name]
+            if is_hidden and (may_lose or value != before[name]):
+                self.unseen.add((name, label.action))
         if not self.moved and before != after:
             self.changed = True
             self.moved = bool(state_differences(before, shown))
@@ -97,6 +106,7 @@ class ComparedVariableCounts:
         """Merge another record into this one."""
         self.note_effects(other.effects)
         self.stepped |= other.stepped
+        self.unseen |= other.unseen
         self.changed |= other.changed
         self.moved |= other.moved
         self.can_tear |= other.can_tear

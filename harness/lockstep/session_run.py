@@ -353,7 +353,7 @@ class SessionRun:
                 reason = f"it returns {show(result)}, which the spec's action does not"
                 parts = ReasonParts(reason, only_states=True)
                 raise ReplayStopped(Outcome.STATE_MISMATCH, parts, found)
-        self.compared.note_step(before, after, shown)
+        self.compared.note_step(label, before, after, shown)
         return shown
 
     def take(self, label: Label, before: Named, after: Named) -> None:

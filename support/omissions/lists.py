@@ -75,7 +75,9 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
         own = (one for one in some if one.place and not os.path.isabs(one.place.file))
         things = (thing for omission in some for thing in omission.parts or [omission.subject])
         parts = tuple(dict.fromkeys(things))
-        found.append(replace(next(own, some[0]), subject=", ".join(parts), parts=parts))
+        steps = tuple(sorted({step for omission in some for step in omission.steps}))
+        first = next(own, some[0])
+        found.append(replace(first, subject=", ".join(parts), parts=parts, steps=steps))
     return found
 
 

@@ -41,7 +41,7 @@ class Omission:
 
     `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
-    list, `parts` has its items.
+    list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
     """
 
     kind: BaseKind
@@ -51,6 +51,7 @@ class Omission:
     place: SourceLine | None = None
     scope: str = ""
     parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    steps: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def remedy(self) -> str:
@@ -59,7 +60,10 @@ class Omission:
 
     def __str__(self) -> str:
         parts = self.scope, self.kind.template.format(self.subject), self.detail
-        return ": ".join(filter(None, parts))
+        text = ": ".join(filter(None, parts))
+        if self.steps:
+            text += f", so mistakes in {', '.join(self.steps)} may go unseen"
+        return text
 
     @property
     def brief(self) -> str:

@@ -1,5 +1,7 @@
 """A doubt names each thing once, however often it was met."""
 
+from dataclasses import replace
+
 from quorate.support.omissions import OmissionKind, SourceLine, doubt_lines, merged, sentences
 
 HIDDEN = OmissionKind.HIDDEN_STATE
@@ -17,4 +19,15 @@ def test_lists_that_share_things_are_united():
     second = HIDDEN.listing(["term", "vote(a, b)", "vote(a, c)"])
     assert sentences([*first, second]) == (
         "variables that were not compared: log, vote(a, b), term, vote(a, c)",
+    )
+
+
+def test_a_list_names_the_steps_of_all_its_parts():
+    log = replace(HIDDEN.of("log"), steps=("append", "reboot"))
+    term = replace(HIDDEN.of("term"), steps=("elect", "reboot"))
+    assert sentences([log, term]) == (
+        (
+            "variables that were not compared: log, term, "
+            "so mistakes in append, elect, reboot may go unseen"
+        ),
     )

@@ -313,6 +313,7 @@ class TransitionTester:
             excused=done.excused,
             compared={name: done.compared.times.get(name, 0) for name in shown},
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
+            unseen=tuple(sorted(done.compared.unseen)),
             reasons=tuple(self._reasons()),
             not_driven=(*bounds(ir), *constraint),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
@@ -255,6 +255,7 @@ class Conformance:
     21. `tolerated` has the findings that are only doubts, since the project is not strict.
     22. `guards` has the guards that claims need, and those that are assumed. `guard_steps` counts
        the steps in which they were tested.
+    23. `unseen` pairs each hidden variable with the actions that change it or could lose it.
     """
 
     cover: CoverageGoal
@@ -300,6 +301,7 @@ class Conformance:
     tolerated: tuple[DivergenceGroup, ...] = ()
     guards: tuple[TestedGuard, ...] = ()
     guard_steps: int = 0
+    unseen: tuple[tuple[str, str], ...] = ()
 
     @property
     def tried(self) -> str:
@@ -362,12 +364,18 @@ class Conformance:
         """The `unjudged` claims and overlaps, in words."""
         return sentences(self.unjudged)
 
+    def _hidden_state(self, part: str) -> Omission:
+        """The doubt about a hidden variable or part, which names the steps that it leaves open."""
+        variable = re.split(r"\W", part)[0]
+        steps = tuple(action for name, action in self.unseen if name == variable)
+        return replace(OmissionKind.HIDDEN_STATE.of(part), steps=steps)
+
     def omissions(self, *, beyond: bool) -> Iterator[Omission]:
         """List the limits and doubts. `beyond` is true if forbidden steps were to be tried."""
         yield from (group.doubt for group in self.tolerated if group.doubt)
         undecided = list(self._undecided())
         if self.sessions or not undecided:  # Otherwise nothing was asked of `project`.
-            yield from OmissionKind.HIDDEN_STATE.each(self.never_shown)
+            yield from map(self._hidden_state, self.never_shown)
         for effect in self.overlooked:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
