@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 from typing import IO
 
 from ..support.escaping import plain
-from ..support.omissions import SourceLine
+from ..support.omissions import SourceLine, doubt_text
 from .changes import promise_sentences
 from .contents import ChangeReview
-from .doubts import placed_doubts
+from .doubts import placed_doubts, unneeded_lines
 from .findings import findings
 from .judged import JobResult
 from .repository import from_root, shown
@@ -47,8 +47,11 @@ def workflow_commands(judged: Sequence[JobResult], review: ChangeReview | None =
             text = "\n".join(["the mistake may also be here:", *line.described()])
             lines.append(_command("notice", one.title, line.source_line, text))
     for doubt in placed_doubts(judged):
-        text = f"doubt: {doubt}; {doubt.remedy}"
-        lines.append(_command("warning", doubt.scope, doubt.place, text))
+        level = "notice" if doubt.accepted else "warning"
+        lines.append(_command(level, doubt.scope, doubt.place, doubt_text(doubt)))
+    for job in judged:
+        unneeded = unneeded_lines([job])
+        lines += [_command("notice", job.model, job.described, text) for text in unneeded]
     return "".join(lines)
 
 

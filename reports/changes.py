@@ -69,7 +69,7 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
             word = judged.verdict.value if judged.verdict else "error"
             yield "Verdict", f"instance {name}", word, name
         # The count of a search that a limit has ended differs from run to run.
-        if (count := states(case)) and judged.ci_verdict is not CiVerdict.INCONCLUSIVE:
+        if (count := states(case)) and judged.as_expected is not CiVerdict.INCONCLUSIVE:
             yield "States", name, f"{count:,}", name
         if case.shown:
             yield "Counterexample", name, _run(case.shown), name

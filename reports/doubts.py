@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from ..support.omissions import Omission, OmissionKind, merged
+from ..support.omissions import Omission, OmissionKind, gravest_first, merged
+from ..support.omissions.acceptances import AcceptedDoubt
 from ..support.plurals import counted
 from .judged import JobResult
 from .repository import shown
@@ -28,7 +29,7 @@ def with_doubts_closed(judged: Sequence[JobResult]) -> list[JobResult]:
             replace(each, is_doubt=False)
             if each.kind is OmissionKind.UNTAKEN_ACTION and (one.model, each.subject) in taken
             else each
-            for each in one.omissions
+            for each in one.check.omissions
         )
         return replace(one, evidence=replace(one.check, omissions=omissions))
 
@@ -57,5 +58,47 @@ def placed_doubts(judged: Sequence[JobResult]) -> Iterator[Omission]:
     """The doubts for code hosts, which need a line: their own, or else that of the manifest."""
     for owner in dict.fromkeys((one.model, one.implementation) for one in judged):
         own = [one for one in judged if (one.model, one.implementation) == owner]
-        for doubt in merged(one for one in omissions_of(own) if one.is_doubt):
+        for doubt in merged(one for one in gravest_first(omissions_of(own)) if one.is_doubt):
             yield replace(doubt, place=shown([*filter(None, (doubt.place, own[0].described))]))
+
+
+def stopping_reason(job: JobResult) -> str:
+    """Say why a result that is otherwise as expected does not pass."""
+    kinds = dict.fromkeys(doubt.kind.name.lower() for doubt in job.stopping_doubts)
+    doubts = "a doubt" if len(kinds) == 1 else "some doubts"
+    return f"the project is strict, and its manifest does not accept {doubts} ({', '.join(kinds)})"
+
+
+def missing_acceptances(judged: Iterable[JobResult]) -> list[AcceptedDoubt]:
+    """The narrowest entries that would let the results of one model pass. They lack reasons."""
+    instances: dict[AcceptedDoubt, list[str]] = {}
+    for job in judged:
+        subjects: dict[str, list[str]] = {}
+        for doubt in job.stopping_doubts:
+            subjects.setdefault(doubt.kind.name.lower(), []).extend(filter(None, doubt.subjects))
+        for kind, names in subjects.items():
+            entry = AcceptedDoubt(kind, "", tuple(dict.fromkeys(names)), job.implementation)
+            instances.setdefault(entry, []).append(job.instance)
+    return [
+        entry if entry.implementation else replace(entry, instances=tuple(names))
+        for entry, names in instances.items()
+    ]
+
+
+def unneeded_lines(judged: Iterable[JobResult]) -> list[str]:
+    """A sentence for each acceptance that no doubt needs."""
+    lines = []
+    for job in judged:
+        for entry in job.unneeded:
+            about = f" for {', '.join(entry.subjects)}" if entry.subjects else ""
+            code = f" in {entry.implementation}" if entry.implementation else ""
+            lines.append(
+                f"{job.model}: the acceptance of {entry.kind}{about}{code} is no longer needed; "
+                f"remove it from {manifest_of(job)}"
+            )
+    return lines
+
+
+def manifest_of(job: JobResult) -> str:
+    """The file of a result's manifest, for a message."""
+    return job.described.file if job.described else "the manifest"

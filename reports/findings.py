@@ -12,6 +12,7 @@ from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
 from ..traces.trace import AT_THE_END, Trace, TraceError
+from .doubts import manifest_of, missing_acceptances, stopping_reason
 from .judged import CiVerdict, JobResult
 
 INSTANCE = "instance"
@@ -26,7 +27,7 @@ class ReportedFinding:
 
     `about` is a property, an implementation or `INSTANCE`. The first line of `text` is a summary.
     The counterexample is at `path`, or `in_memory` if it could not be saved. `open` means that a
-    limit was reached and nothing is known to be wrong.
+    limit was reached, or a strict project has a doubt, and nothing is known to be wrong.
     """
 
     judged: JobResult
@@ -75,6 +76,8 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
         match case.ci_verdict:
             case CiVerdict.FAILED:
                 yield ReportedFinding(case, about, f"cannot be judged: {case.problem}", case.place)
+            case CiVerdict.INCONCLUSIVE if case.stopping_doubts:
+                yield ReportedFinding(case, about, _unaccepted(case, judged), open=True)
             case CiVerdict.INCONCLUSIVE:
                 reason = f"inconclusive: {case.reason}"
                 if names := case.result.growing:
@@ -88,6 +91,18 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
                 yield _shown_by(about, ReportedFinding(case, about, "\n".join(lines), case.place))
             case CiVerdict.SURPRISING:
                 yield from _surprising(case)
+
+
+def _unaccepted(case: JobResult, judged: Sequence[JobResult]) -> str:
+    """The reason why doubts stop a result. The first result of its spec or code has the advice."""
+    text = f"inconclusive: {stopping_reason(case)}"
+    owner = (case.model, case.implementation)
+    own = [job for job in judged if (job.model, job.implementation) == owner]
+    if case is not next(job for job in own if job.stopping_doubts):
+        return text
+    entries = "\n\n".join(entry.as_toml() for entry in missing_acceptances(own))
+    advice = f"Remove the cause, or add this to {manifest_of(case)} and fill in `because`:"
+    return f"{text}\n{advice}\n\n{entries}"
 
 
 def is_broken(judged: JobResult) -> bool:

@@ -21,9 +21,10 @@ from .changes import promise_sentences, review_headline
 from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
+from .doubts import unneeded_lines
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
-from .problems import assurance, broken_by_code, problems, promise, quoted_claim
+from .problems import assurance, broken_by_code, problems, promise, quoted_claim, suspected_bug
 
 PAGE = Path(__file__).parent / "page"
 PACKAGE = Path(__file__).parents[1]
@@ -69,6 +70,8 @@ def render(contents: ReportContents) -> str:
         total=_total(contents),
         problems=problems(contents.protocols),
         assurance=assurance(contents.protocols),
+        suspected_bug=suspected_bug(contents.protocols),
+        unneeded=unneeded_lines(job for protocol in contents.protocols for job in protocol.judged),
         style=inlined(STYLES),
         script=inlined(SCRIPTS),
     )

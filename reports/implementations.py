@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..harness.judgement import CodeGrade
+from ..support.omissions import bug_phrase
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary, ReplayPair
 
@@ -63,7 +64,10 @@ class ImplementationResults:
     def word(self) -> str:
         """A short summary of its results."""
         wrong = [one for one in self.judged if one.ci_verdict is CiVerdict.SURPRISING]
+        bug = bug_phrase(omission for job in self.judged for omission in job.omissions)
         match self.ci_verdict:
+            case CiVerdict.EXPECTED | CiVerdict.INCONCLUSIVE if bug:
+                return bug
             case CiVerdict.FAILED:
                 return "cannot be judged"
             case CiVerdict.INCONCLUSIVE:
@@ -84,10 +88,10 @@ class ImplementationResults:
 
 
 def implementations(judged: Iterable[JobResult]) -> list[ImplementationResults]:
-    """Group the results for code by implementation, in order. Untested code has none."""
+    """Group the results for code by implementation, in order. Untested code may have none."""
     found: dict[tuple[str, str], list[JobResult]] = {}
     for one in judged:
-        if one.implementation and not one.is_untested:
+        if one.implementation and (one.stopping_doubts or not one.is_untested):
             found.setdefault((one.model, one.implementation), []).append(one)
     return [ImplementationResults(*names, tuple(each)) for names, each in found.items()]
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
-from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine
+from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
+from ..support.omissions.acceptances import TIME_KINDS, AcceptedDoubt, with_reasons
 from ..support.results import Status, TestedCode, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
@@ -29,7 +30,8 @@ class CiVerdict(VerdictEnum):
     """A result compared with the manifest's expectation.
 
     EXPECTED: as it should be, which may be a flaw that was found. SURPRISING: another verdict,
-    another property, other counts. INCONCLUSIVE: a limit was reached. FAILED: it cannot be judged.
+    another property, other counts. INCONCLUSIVE: a limit was reached, or a strict project has a
+    doubt. FAILED: it cannot be judged.
     """
 
     EXPECTED = "expected", Status.HOLDS
@@ -112,6 +114,14 @@ class JobResult:
     """The requests to servers in the steps at which the code diverges."""
     tested: TestedCode = field(default_factory=TestedCode)
     """The files of the implementation."""
+    further_doubts: tuple[Omission, ...] = ()
+    """The doubts about the whole command, which a project's first result carries."""
+    accepted: tuple[AcceptedDoubt, ...] = ()
+    """The manifest's acceptances that apply to this result."""
+    unneeded: tuple[AcceptedDoubt, ...] = ()
+    """The manifest's acceptances that no doubt needs, which a model's first result carries."""
+    is_strict: bool = False
+    """True if a doubt keeps this result from passing."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -150,16 +160,37 @@ class JobResult:
         return timed.seconds if timed else 0.0
 
     @property
-    def omissions(self) -> tuple[Omission, ...]:
-        """The limits and doubts of the verdict."""
+    def reported_omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts of the verdict, before the manifest has accepted any."""
         if self.is_untested:
-            return (OmissionKind.UNTESTED_CODE.of(self.reason),)
+            return (OmissionKind.UNTESTED_CODE.of(self.reason), *self.further_doubts)
         own = self.evidence.omissions if self.evidence else self.doubts_without_evidence
-        return (*own, *self.tested.doubts)
+        return (*own, *self.tested.doubts, *self.further_doubts)
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts of the verdict. An accepted doubt has its reason."""
+        if not self.accepted:
+            return self.reported_omissions
+        return tuple(with_reasons(self.reported_omissions, self.accepted))
+
+    @property
+    def stopping_doubts(self) -> tuple[Omission, ...]:
+        """The doubts that keep a result from passing which is otherwise as expected."""
+        if not self.is_strict or self.as_expected is not CiVerdict.EXPECTED:
+            return ()
+        doubts = (omission for omission in self.omissions if omission.is_doubt)
+        return tuple(doubt for doubt in doubts if not (doubt.accepted or doubt.kind in TIME_KINDS))
 
     @property
     def document(self) -> Json:
         """The JSON object of the check, the conformance test or the replays."""
+        found = self._document()
+        if self.accepted and "doubts" in found:
+            found["doubts"] = omission_keys(self.omissions)["doubts"]
+        return found
+
+    def _document(self) -> Json:
         told = {"verdict": self.verdict.value, "reason": self.reason} if self.verdict else {}
         match self.evidence:
             case CheckSummary():
@@ -196,7 +227,12 @@ class JobResult:
 
     @property
     def ci_verdict(self) -> CiVerdict:
-        """The verdict compared with the expectation."""
+        """The verdict compared with the expectation and, in a strict project, its doubts."""
+        return CiVerdict.INCONCLUSIVE if self.stopping_doubts else self.as_expected
+
+    @property
+    def as_expected(self) -> CiVerdict:
+        """The verdict compared with the expectation alone."""
         if self.is_untested:
             return CiVerdict.EXPECTED
         if self.problem or self.verdict is None:

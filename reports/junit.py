@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 from ..checkers.result import PropertyVerdict
 from ..support.omissions import OmissionKind, doubt_lines
+from .doubts import unneeded_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary
@@ -63,15 +64,18 @@ def _case(
         kind = "error" if judged.ci_verdict is CiVerdict.FAILED else kind
         text = _UNPRINTABLE.sub("?", finding.text)
         result = ElementTree.SubElement(case, kind, message=text.partition("\n")[0])
-        if kind != "skipped":
+        if judged.stopping_doubts:
+            result.text = text
+        elif kind != "skipped":
             result.set("type", judged.ci_verdict.value)
             result.text = "\n".join([text, *_next(finding)])
     elif judged.is_untested:
         ElementTree.SubElement(case, "skipped", message=judged.reason)
+    unneeded = [f"note: {line}" for line in unneeded_lines([judged])]
     others = {(OmissionKind.EMPTY_CLAIM, one) for one in judged.result.properties if one != name}
     doubts = doubt_lines(one for one in judged.omissions if (one.kind, one.subject) not in others)
     premises = () if finding else judged.premises.get(name, ())
-    lines = [*doubts, *(one for one in premises if one not in "".join(doubts))]
+    lines = [*doubts, *(one for one in premises if one not in "".join(doubts)), *unneeded]
     if isinstance(test := judged.evidence, ConformanceSummary):
         lines += [f"{name} {test.verdict.value}: {test.result.tried}", *test.result.remarks]
     elif isinstance(test, NodeSummary):

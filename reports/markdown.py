@@ -7,12 +7,12 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ..support.escaping import plain
-from ..support.omissions import doubt_lines
+from ..support.omissions import bug_phrase, doubt_lines
 from ..support.plurals import counted
 from ..traces.display.mermaid import mermaid
 from .changes import brief_values, change_text, promise_sentences, review_headline
 from .contents import ChangeReview
-from .doubts import omissions_of
+from .doubts import omissions_of, unneeded_lines
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
 from .judged import CiVerdict, JobResult
@@ -74,10 +74,12 @@ def _head(judged: Sequence[JobResult], review: ChangeReview, *, with_models: boo
     doubts = doubt_lines((*omissions_of(judged), *review.omissions))
     also = f", with {counted(len(doubts), 'doubt')}" if doubts else ""
     first = f"{review_headline(review)}; " if review.promises else ""
+    if bug := bug_phrase(omissions_of(judged)):
+        first = f"the code {bug}; {first}"
     yield f"## Quorate: {first}{headline(judged)}{also}"
     yield ""
     sentences = [text for text, _ in promise_sentences(review, with_models=with_models)]
-    if items := sentences + doubts:
+    if items := sentences + doubts + unneeded_lines(judged):
         yield from (f"- {_plain(' '.join(item.splitlines()))}" for item in items)
         yield ""
     for promise in review.promises[:_MOST]:

@@ -7,12 +7,13 @@ from dataclasses import dataclass
 
 from ..checkers.specs.review.result import FindingKind
 from ..harness.judgement import CodeGrade
-from ..support.omissions import SourceLine
+from ..support.omissions import SourceLine, bug_phrase
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
 from ..traces.trace import Outcome
 from .contents import ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
+from .doubts import stopping_reason
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, FlawVerdict, NodeSummary, ReplayPair, ViolationSummary
@@ -59,8 +60,17 @@ def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
     )
 
 
+def suspected_bug(protocols: Sequence[ProtocolReport]) -> str:
+    """The words for the doubts that show a bug in the code; empty if there is none."""
+    jobs = (job for protocol in protocols for job in protocol.judged)
+    bug = bug_phrase(omission for job in jobs for omission in job.omissions)
+    return bug and f"The code {bug}"
+
+
 def assurance(protocols: Sequence[ProtocolReport]) -> str:
-    """The sentence for a report in which nothing is wrong."""
+    """The sentence for a report in which nothing has failed."""
+    if bug := suspected_bug(protocols):
+        return f"{bug}. That is a doubt and no failure only because the project is not strict."
     claims = [claim for protocol in protocols for claim in protocol.claims if not claim.is_witness]
     kept = sum(claim.verdict == "holds" for claim in claims)
     driven = [test for protocol in protocols for test in protocol.conformed]
@@ -108,6 +118,9 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         if judged.ci_verdict is CiVerdict.FAILED:
             told = f"The design could not be checked: {judged.problem}"
             yield ReportedProblem(WRONG, told, link, judged.place)
+        elif judged.stopping_doubts:
+            told = f"The check of {judged.instance} does not pass: {stopping_reason(judged)}."
+            yield ReportedProblem(OPEN, told, link)
         elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
             told = f"The check of {judged.instance} has no answer: {judged.reason}."
             yield ReportedProblem(OPEN, told, link)
@@ -212,6 +225,8 @@ def _case_of(protocol: ProtocolReport, judged: JobResult) -> ReportedInstance | 
 
 
 def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str:
+    if judged.stopping_doubts:
+        return f"{subject} does not pass: {stopping_reason(judged)}."
     reason = judged.reason
     case = _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):

@@ -15,12 +15,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from ..support.omissions import CodeLine, Omission, SourceLine
+from ..support.omissions import CodeLine, Omission, SourceLine, doubt_text
 from ..support.version import VERSION
 from ..traces.display.events import events_of, lanes
 from ..traces.formatting import show
 from ..traces.trace import Trace
-from .doubts import placed_doubts
+from .doubts import placed_doubts, unneeded_lines
 from .findings import ReportedFinding, findings
 from .json_objects import Json
 from .judged import CiVerdict, JobResult
@@ -48,7 +48,10 @@ def sarif(judged: Sequence[JobResult]) -> str:
         same.setdefault(_fingerprint(finding, finding.trace()), []).append(finding)
     invocation = {
         "executionSuccessful": all(one.ci_verdict is not CiVerdict.FAILED for one in judged),
-        "toolExecutionNotifications": [_notification(finding) for finding in others],
+        "toolExecutionNotifications": [
+            *map(_notification, others),
+            *({"level": "note", "message": {"text": text}} for text in unneeded_lines(judged)),
+        ],
     }
     results = [
         *(_result(one, more, key, numbers[_rule_name(one)]) for key, (one, *more) in same.items()),
@@ -129,8 +132,8 @@ def _doubt(doubt: Omission, rule: int) -> Json:
     return {
         "ruleId": _doubt_name(doubt),
         "ruleIndex": rule,
-        "level": "warning",
-        "message": {"text": f"doubt: {doubt}; {doubt.remedy}"},
+        "level": "note" if doubt.accepted else "warning",
+        "message": {"text": doubt_text(doubt)},
         "locations": [_location(place)],
         "partialFingerprints": _fingerprints(fingerprint, place),
     }

@@ -19,6 +19,7 @@ from ...language.base.kinds import Kind
 from ...language.declare.flaws import MANIFEST as MANIFEST
 from ...support import toml
 from ...support.errors import FileError
+from ...support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
 from ...support.suggestions import unknown
 from ...traces.trace import Outcome, Setting
 from .built_in import adapter_of, is_built_in
@@ -395,6 +396,7 @@ FAMILIES: dict[str, type] = {
     "lifts": RefiningCodeEntry,
     "measures": MeasureEntry,
     "limits": LimitEntry,
+    ACCEPTED_DOUBTS: AcceptedDoubt,
 }
 """The arrays of tables in a manifest, each with the class whose fields are its keys."""
 
@@ -440,6 +442,7 @@ class Manifest:
     module_path: tuple[str, ...] = ()
     grow: tuple[str, ...] = ()
     kinds: Mapping[str, Kind] = dataclasses.field(default_factory=dict)
+    accepted_doubts: tuple[AcceptedDoubt, ...] = ()
 
     @property
     def module(self) -> Path | None:
@@ -684,6 +687,13 @@ def _require_references(manifest: Manifest, table: toml.TomlTable) -> None:
         known.append(lift.name)
     for row, _ in rows("instances"):
         require(row, "implementation", "implementation", known)
+    for row, doubt in rows(ACCEPTED_DOUBTS):
+        require(row, "implementation", "implementation", known)
+        if row.value.get("subjects") == []:
+            raise row.error("`subjects` is empty: name some, or leave it out to accept any")
+        with row.blamed():
+            for name in doubt.instances:
+                manifest.instance(name)
 
 
 def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:

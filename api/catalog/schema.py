@@ -16,6 +16,7 @@ from typing import Any
 from ...harness.guarantees import NetworkGuarantee
 from ...harness.nodes.options import ANSWERS, NodeOptions
 from ...language.base.kinds import Kind
+from ...support.omissions.acceptances import ACCEPTABLE_KINDS, AcceptedDoubt
 from ...traces.trace import Outcome
 from . import manifest
 
@@ -37,6 +38,8 @@ _NARROWED: dict[tuple[type, str], Schema] = {
     (manifest.InstanceEntry, "empty"): _REASONS,
     (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
     (manifest.ImplementationEntry, "mistakes"): _REASONS,
+    (AcceptedDoubt, "kind"): {"enum": list(ACCEPTABLE_KINDS)},
+    (AcceptedDoubt, "because"): {"pattern": r"\S"},
     (NodeOptions, "answers"): {"enum": list(ANSWERS)},
     (NodeOptions, "needs"): {"items": {"enum": [need.name.lower() for need in NetworkGuarantee]}},
 }

@@ -9,13 +9,14 @@ from pathlib import Path
 
 from ...reports.changes import review_headline, review_json
 from ...reports.contents import ChangeReview
-from ...reports.doubts import omissions_of
+from ...reports.doubts import omissions_of, stopping_reason, unneeded_lines
 from ...reports.findings import ReportedFinding, findings
 from ...reports.implementations import instances
 from ...reports.json_objects import Json
 from ...reports.judged import JobResult
 from ...reports.markdown import headline
 from ...support.errors import UsageError
+from ...support.omissions import bug_phrase
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
 from ...traces.statements import statements_json
@@ -33,8 +34,9 @@ from ..catalog.loading import split_module
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.registry import from_manifest
+from ..judging.acceptance import with_acceptances
 from ..judging.implementations import TypedJobResult, has_attached_code
-from ..judging.project import CiShard, judge_cases, judge_implementations
+from ..judging.project import CiShard, closed_by_other_parts, judge_cases, judge_implementations
 from ..judging.revisions import GitRevision
 from ..judging.specs import cases_of, unreadable
 from ..kept_traces import KeptTrace, kept_traces
@@ -54,11 +56,14 @@ class JudgedProject(Result[Sequence[JobResult]]):
     """The comparison with the revision that `since` names."""
 
     def _document(self) -> Json:
-        tested = [job for job in self.evidence if job.implementation and not job.is_untested]
+        code = [job for job in self.evidence if job.implementation]
+        tested = [job for job in code if job.stopping_doubts or not job.is_untested]
+        unneeded = unneeded_lines(self.evidence)
         return {
             "status": int(self.status),
             "instances": [_instance_json(job) for job in instances(self.evidence)],
             "implementations": [_implementation_json(job) for job in tested],
+            **({"unneeded_acceptances": unneeded} if unneeded else {}),
             **({"since": review_json(self.review)} if self.review else {}),
         }
 
@@ -144,18 +149,21 @@ def judge_project(
     cases = cases_of(manifests, slow=configuration.slow)
     if not (judged or cases or has_attached_code(manifests, slow=configuration.slow)):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
-    cases = cases[part.number - 1 :: part.of]
+    own = cases[part.number - 1 :: part.of]
     scripted = [manifest for manifest in manifests if manifest.runs]
     if scripted and part.number == 1:
         from ..judging.scripted_runs import wrong_runs  # few manifests have runs
 
         judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
     with pool_for_manifests(manifests, cluster) as pool:
-        judged += judge_cases(cases, configuration, cache=cache, cluster=pool)
+        checked = judge_cases(own, configuration, cache=cache, cluster=pool)
+        checked = with_acceptances(checked, manifests, configuration)
+        judged += closed_by_other_parts(checked, cases, configuration, cache=cache, cluster=pool)
         judged += judge_implementations(
             manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
         )
     note_jobs(judged)
+    judged = with_acceptances(judged, manifests, configuration)
     judged = [TypedJobResult(**vars(job)) for job in judged]
     saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
     traces = tuple(kept_traces(saved))
@@ -172,7 +180,7 @@ def judge_project(
     if review is not None and review.promises:
         reason = f"{review_headline(review)}; {verdict.reason}"
         if verdict.status is Status.HOLDS:
-            reason = f"but {reason}"
+            reason = f"but {reason}".replace("; but ", "; ", 1)
         verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
 
@@ -193,6 +201,8 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
     else:
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
+        if bug := bug_phrase(omissions_of(judged)):
+            reason = f"but the code {bug}, which fails with `strict = true`; {reason}"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,
@@ -206,8 +216,10 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
 def _in_one_line(finding: ReportedFinding) -> str:
     job = finding.judged
     text = job.reason if finding.open else finding.text
+    if job.stopping_doubts:
+        text = stopping_reason(job)
     first_line = text.partition("\n")[0]
-    if job.diverges and not job.readings:  # the instance has passed
+    if job.diverges and not (job.readings or job.stopping_doubts):  # the instance has passed
         return f"the code of {job.model}: {first_line}"
     where = finding.scope if finding.about in first_line else finding.title
     return f"{where}: {first_line}"

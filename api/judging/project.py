@@ -15,6 +15,7 @@ from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
+from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...support.processes import ProcessPool
 from ...support.suggestions import brief
@@ -73,6 +74,33 @@ def judge_cases(
     )
     found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     return with_doubts_closed(found)
+
+
+def closed_by_other_parts(
+    judged: Sequence[JobResult],
+    cases: Sequence[SpecCheckJob],
+    configuration: CiConfiguration,
+    *,
+    cache: bool,
+    cluster: ProcessPool | None,
+) -> list[JobResult]:
+    """Check further `cases` for as long as a shard is stopped by an action that they may take.
+
+    A strict project then passes in parts exactly if it passes as a whole.
+    """
+    found = list(judged)
+    done = {(job.model, job.instance) for job in judged}
+    for case in cases:
+        if case.entry.flaws or (case.manifest.name, case.entry.name) in done:
+            continue
+        own = (job for job in found if job.model == case.manifest.name)
+        kinds = {doubt.kind for job in own for doubt in job.stopping_doubts}
+        if OmissionKind.UNTAKEN_ACTION in kinds:
+            (other,) = judge_cases([case], configuration, cache=cache, cluster=cluster)
+            if other.reason == INTERRUPTED:
+                break
+            found = with_doubts_closed([*found, other])[:-1]
+    return found
 
 
 def judge_implementations(

@@ -16,6 +16,7 @@ from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..observer import progress_meter
 from ..running.engines import PROVE
+from .acceptance import with_acceptances
 from .implementations import has_attached_code
 from .project import judge_cases, judge_implementations
 from .report_data import ReportLimits, protocol_of, without_more
@@ -41,6 +42,9 @@ def contents_of(
     began = time.perf_counter()
     judged = judge_cases(cases, configuration, cache=cache)
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
+    both = with_acceptances([*judged, *code], manifests, configuration)
+    judged = both[: len(cases)]
+    code = both[len(cases) :]
     of_each: list[tuple[Manifest, list[JobResult]]] = [(manifest, []) for manifest in manifests]
     for case, answer in zip(cases, judged, strict=True):
         of_each[manifests.index(case.manifest)][1].append(answer)

@@ -38,7 +38,7 @@ from ...reports.judged import CiVerdict, JobResult
 from ...reports.listing import CoverageListing, listing
 from ...reports.summaries import ConformanceSummary, NodeSummary
 from ...support.errors import UsageError
-from ...support.omissions import OmissionKind, sentences
+from ...support.omissions import OmissionKind, bug_phrase, sentences
 from ...support.plurals import counted
 from ...traces.display.glossary import (
     attribute_meanings,
@@ -298,6 +298,13 @@ def _has_row(judged: JobResult) -> bool:
     return judged.engine == ENGINE or (isinstance(judged.evidence, NodeSummary) and judged.diverges)
 
 
+def _answer(judged: JobResult, word: str) -> str:
+    """The word of a campaign's verdict, unless its doubts speak against that."""
+    if bug_phrase(judged.omissions):
+        return "diverged"
+    return CiVerdict.INCONCLUSIVE.value if judged.stopping_doubts else word
+
+
 def _conformed(judged: JobResult) -> ConformanceRow:
     """An implementation that was driven through a state graph, with the run to a difference."""
     name = judged.implementation
@@ -326,7 +333,7 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         instance=judged.instance
         if shown
         else ", ".join(instance.name for instance in result.instances),
-        answer=test.verdict.value,
+        answer=_answer(judged, test.verdict.value),
         edges=result.edges,
         driven=result.driven,
         notes=(*notes, *result.remarks),
@@ -350,7 +357,7 @@ def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
     return ConformanceRow(
         implementation=judged.implementation,
         instance=replayed or counted(len(test.hosts), "node"),
-        answer=test.verdict.value,
+        answer=_answer(judged, test.verdict.value),
         edges=0,
         driven=0,
         notes=(*notes, *test.remarks),

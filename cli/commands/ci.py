@@ -24,6 +24,7 @@ from ...api.running.replay import load
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.changes import promise_sentences
 from ...reports.contents import ChangeReview
+from ...reports.doubts import omissions_of, unneeded_lines
 from ...reports.findings import ReportedFinding
 from ...reports.implementations import implementations, instances
 from ...reports.judged import CiVerdict, JobResult
@@ -32,7 +33,7 @@ from ...reports.markdown import markdown, tally
 from ...reports.sarif import sarif
 from ...reports.summaries import NodeSummary
 from ...support.errors import UsageError
-from ...support.omissions import OmissionKind
+from ...support.omissions import OmissionKind, bug_phrase
 from ...traces.claims.explanation import explain_violation
 from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from ...traces.display.fitting import TextSizeLimit
@@ -179,6 +180,7 @@ def _details(
         yield covered
     yield from _models(judged)
     yield from _warnings(judged)
+    yield from (Text(f"note: {line}", style="yellow") for line in unneeded_lines(judged))
     is_drawn = False
     for finding in found:
         yield from _described(finding)
@@ -189,6 +191,8 @@ def _details(
         yield from _commands(finding, trace)
     if review is not None:
         yield from review_details(review, with_models=several)
+    if bug := bug_phrase(omissions_of(judged)):
+        yield Text(f"\nThe code {bug}: read the first doubt above.", style="bold red")
 
 
 def _warnings(judged: Sequence[JobResult]) -> Iterator[Text]:
@@ -207,7 +211,11 @@ def _described(finding: ReportedFinding) -> Iterator[ScreenSection]:
     lines = finding.text.splitlines()
     claims = (claim for claim in finding.judged.claims if claim.name == finding.about)
     lines[1:1] = [claim.text for claim in claims if claim.text]
-    yield from (f"  {line}" for line in lines)
+    if finding.judged.stopping_doubts:  # The lines to paste must not be wrapped.
+        yield from (f"  {line}" for line in lines[:2])
+        yield from (Text(line, no_wrap=True) for line in lines[2:])
+    else:
+        yield from (f"  {line}" for line in lines)
 
 
 def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:
@@ -226,7 +234,7 @@ def _commands(finding: ReportedFinding, trace: Trace | None) -> Iterator[Text]:
     if trace and finding.path and (is_of_nodes or trace.meta.overlap or trace.meta.keys):
         code = finding.judged.implementation
         yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
-    if finding.command:
+    if finding.command and not finding.judged.stopping_doubts:
         yield to_copy("  check again:", finding.command)
     if finding.path is not None and is_verbose():
         yield Text(f"  trace:       {finding.path}", no_wrap=True)

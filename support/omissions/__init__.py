@@ -3,8 +3,11 @@
 from .kinds import INTERRUPTION, OmissionKind
 from .lists import (
     as_limits,
+    bug_phrase,
     collected,
     doubt_lines,
+    doubt_text,
+    gravest_first,
     limits_among,
     merged,
     omission_keys,
@@ -23,8 +26,11 @@ __all__ = [
     "OmissionKind",
     "SourceLine",
     "as_limits",
+    "bug_phrase",
     "collected",
     "doubt_lines",
+    "doubt_text",
+    "gravest_first",
     "limits_among",
     "merged",
     "omission_keys",

@@ -25,6 +25,12 @@ TURNING_FAILURES = frozenset(
 )
 """The doubts that remain beside a failure, since they may be its cause."""
 
+BUG_KINDS = {
+    "MISSING_GUARD": "breaks a claim",
+    "WRONG_RESULT": "returns a wrong result",
+}
+"""The doubts that are failures in a strict project, each with what it says of the code."""
+
 _collectors: list[list[Omission]] = []
 
 
@@ -73,7 +79,7 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
     found = []
     for some in groups.values():
         own = (one for one in some if one.place and not os.path.isabs(one.place.file))
-        things = (thing for omission in some for thing in omission.parts or [omission.subject])
+        things = (thing for omission in some for thing in omission.subjects)
         parts = tuple(dict.fromkeys(things))
         steps = tuple(sorted({step for omission in some for step in omission.steps}))
         first = next(own, some[0])
@@ -91,12 +97,34 @@ def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
     return tuple(map(str, merged(omissions)))
 
 
+def gravest_first(omissions: Iterable[Omission]) -> list[Omission]:
+    """Sort omissions: those that show a bug come first, and the accepted ones last."""
+    return sorted(
+        omissions, key=lambda doubt: (doubt.kind.name not in BUG_KINDS, bool(doubt.accepted))
+    )
+
+
+def bug_phrase(omissions: Iterable[Omission]) -> str:
+    """Say what doubts show the code to do, as in "breaks a claim"; empty if they show no bug."""
+    kinds = {omission.kind.name for omission in omissions if omission.is_doubt}
+    return " and ".join(phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
+
+
+def doubt_text(doubt: Omission) -> str:
+    """A doubt with its remedy or its reason, for a form of output that has a field for places."""
+    if doubt.accepted:
+        return f"accepted doubt: {doubt}; reason: {doubt.accepted}"
+    return f"doubt: {doubt}; {doubt.remedy}"
+
+
 def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
     """A line for each doubt, for any form of output; with `advice`, its place and its remedy."""
     lines = []
-    for doubt in merged(omission for omission in omissions if omission.is_doubt):
-        line = f"doubt: {doubt}"
-        if advice:
+    for doubt in merged(omission for omission in gravest_first(omissions) if omission.is_doubt):
+        line = f"accepted doubt: {doubt}" if doubt.accepted else f"doubt: {doubt}"
+        if advice and doubt.accepted:
+            line = doubt_text(doubt)
+        elif advice:
             place = f" ({doubt.place.file}:{doubt.place.line})" if doubt.place else ""
             line += f"{place}; {doubt.remedy}"
         lines.append(line)
@@ -115,6 +143,7 @@ def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, obj
                 "scope": one.scope or None,
                 "text": str(one),
                 "remedy": one.remedy,
+                **({"accepted": one.accepted} if one.accepted else {}),
             }
         )
     return keys

@@ -42,6 +42,7 @@ class Omission:
     `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
+    `accepted` is the reason with which a manifest accepts a doubt.
     """
 
     kind: BaseKind
@@ -52,6 +53,12 @@ class Omission:
     scope: str = ""
     parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
     steps: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    accepted: str = field(default="", repr=False)
+
+    @property
+    def subjects(self) -> tuple[str, ...]:
+        """The items of its subject, or else the subject alone."""
+        return self.parts or (self.subject,)
 
     @property
     def remedy(self) -> str:

@@ -184,3 +184,10 @@ def _facts(outline: DesignOutline) -> Iterator[tuple[tuple[str, str], str]]:
         if not code.fast:
             words.append("only with --slow")
         yield ("Code", f"expected of {code.name}"), ", ".join(filter(None, words))
+    accepted: dict[str, list[str]] = {}
+    for doubt in manifest.accepted_doubts:
+        scope = doubt.implementation or ", ".join(doubt.instances) or manifest.name
+        subjects = ", ".join(sorted(doubt.subjects)) or "any"
+        accepted.setdefault(f"accepted doubt {doubt.kind} in {scope}", []).append(subjects)
+    for subject, texts in accepted.items():
+        yield ("Assumption", subject), "; ".join(sorted(texts))

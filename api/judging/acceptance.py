@@ -1,0 +1,103 @@
+"""Applies the manifests' accepted doubts, and the setting `strict`, to a project's results."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from ...checkers.code.stages import CampaignStage, stages_named
+from ...reports.judged import CiVerdict, JobResult
+from ...support.omissions import Omission, OmissionKind
+from ...support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+from ..catalog.built_in import is_built_in
+from ..catalog.configuration import CiConfiguration
+from ..catalog.manifest import Manifest, load
+from ..catalog.projects import is_strict
+from ..observer import current_observer
+from ..running.conform import ENGINE
+from ..running.engines import EXPLORE, PROVE
+from .implied import is_implied
+
+
+def with_acceptances(
+    judged: Sequence[JobResult], manifests: Sequence[Manifest], configuration: CiConfiguration
+) -> list[JobResult]:
+    """The results in their order. A model's first one names the acceptances that are not needed."""
+    found = list(judged)
+    known = {omission.subject for job in judged for omission in job.omissions}
+    of_caller = tuple(doubt for doubt in current_observer().doubts if doubt.subject not in known)
+    for manifest in manifests:
+        own = [at for at, job in enumerate(found) if job.model == manifest.name]
+        if not own or is_implied(manifest):
+            continue
+        stops = doubts_stop(manifest, configuration)
+        for at in own:
+            job = found[at]
+            # `ci` runs no proof, and a report has the verdict of `ci`.
+            is_job_strict = stops and job.engine != PROVE
+            found[at] = replace(job, accepted=_accepted(manifest, job), is_strict=is_job_strict)
+        first = own[0]
+        if stops and of_caller:
+            found[first] = replace(found[first], further_doubts=of_caller)
+            of_caller = ()
+        jobs = [found[at] for at in own]
+        if manifest.accepted_doubts and _is_complete(manifest, jobs, configuration):
+            found[first] = replace(found[first], unneeded=tuple(_unneeded(manifest, jobs)))
+    return found
+
+
+def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> bool:
+    """True if a doubt keeps a model from passing. Users cannot edit a built-in manifest."""
+    if is_built_in(manifest.path):
+        return bool(configuration.strict)
+    return is_strict(manifest, configuration)
+
+
+def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:
+    """The entries that apply to a result. An instance's key `empty` has reasons too."""
+    found = [x for x in manifest.accepted_doubts if x.is_for(job.implementation, job.instance)]
+    if not job.implementation:
+        kind = OmissionKind.EMPTY_CLAIM.name.lower()
+        for claim, reason in manifest.instance(job.instance).empty.items():
+            found.append(AcceptedDoubt(kind, str(reason), subjects=(claim,)))
+    return tuple(found)
+
+
+def _is_complete(
+    manifest: Manifest, jobs: Sequence[JobResult], configuration: CiConfiguration
+) -> bool:
+    """True if all that the manifest lists has run to its end, so that no doubt can be missing."""
+    if configuration.stages and set(stages_named(configuration.stages)) != set(CampaignStage):
+        return False
+    whole = load(manifest.path)  # A report may have selected some of its entries.
+    checked = {job.instance for job in jobs if job.engine == EXPLORE}
+    tested = {job.implementation for job in jobs if job.engine == ENGINE}
+    return (
+        checked >= {entry.name for entry in whole.instances}
+        and tested >= {code.name for code in whole.implementations}
+        and all(job.as_expected is CiVerdict.EXPECTED for job in jobs)
+        and not any(omission.kind in TIME_KINDS for job in jobs for omission in job.omissions)
+    )
+
+
+def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[AcceptedDoubt]:
+    """Yield each entry that covers no doubt, or the part of it whose subjects have none."""
+    has_slow = not all(instance.fast for instance in manifest.instances)
+
+    def is_needed(omission: Omission) -> bool:
+        # A slow instance may take the action, and a run without it then has the doubt.
+        return omission.is_doubt or (has_slow and omission.kind is OmissionKind.UNTAKEN_ACTION)
+
+    for entry in manifest.accepted_doubts:
+        own = (job for job in jobs if entry in job.accepted)
+        doubts = [
+            omission
+            for job in own
+            for omission in job.reported_omissions
+            if omission.kind.name.lower() == entry.kind and is_needed(omission)
+        ]
+        met = {subject for doubt in doubts for subject in (doubt.subject, *doubt.subjects)}
+        if unmet := tuple(subject for subject in entry.subjects if subject not in met):
+            yield replace(entry, subjects=unmet)
+        elif not doubts:
+            yield entry

@@ -1,0 +1,99 @@
+"""Doubts that a manifest accepts, and the kinds that need no acceptance or allow none."""
+
+from __future__ import annotations
+
+import json
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from ..errors import UsageError
+from ..suggestions import unknown
+from .kinds import OmissionKind
+from .lists import BUG_KINDS
+from .omission import Omission
+
+ACCEPTED_DOUBTS = "accepted_doubts"
+"""The name of the table in a manifest."""
+TIME_KINDS = frozenset({OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK, OmissionKind.CUT_RUNS})
+"""The doubts that depend on the machine's speed, and so never stop a pass."""
+ACCEPTABLE_KINDS = tuple(
+    kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind.name not in BUG_KINDS
+)
+_WIDTH = 90
+
+
+@dataclass(frozen=True)
+class AcceptedDoubt:
+    """A doubt that the authors know of. It is still shown, but a strict project can pass."""
+
+    kind: str
+    """The kind of doubt, as the JSON names it, such as `hidden_state`."""
+    because: str
+    """The reason why it hides no bug."""
+    subjects: tuple[str, ...] = ()
+    """The variables, actions or other things that it is about. By default any, also future ones."""
+    implementation: str = ""
+    """The implementation that it is about. By default the spec and all implementations."""
+    instances: tuple[str, ...] = ()
+    """The instances whose checks have the doubt, if it is about the spec. By default all."""
+
+    def validate(self) -> None:
+        """Raise UsageError unless the kind can be accepted, and there is a reason."""
+        kinds = {kind.name.lower(): kind for kind in OmissionKind}
+        kind = kinds.get(self.kind)
+        if kind is None:
+            error = unknown("doubt", self.kind, ACCEPTABLE_KINDS, only_close=True)
+            raise UsageError(f"{error}\n  `quorate ci --json -` gives the kind of each doubt")
+        if not kind.is_doubt:
+            raise UsageError(f"{self.kind!r} is a limit and no doubt, so it needs no acceptance")
+        if kind.name in BUG_KINDS:
+            raise UsageError(f"{self.kind!r} cannot be accepted: {kind.remedy}")
+        if not self.because.strip():
+            raise UsageError("'because' is empty: say why this doubt hides no bug")
+        if self.implementation and self.instances:
+            raise UsageError("`instances` is for doubts about the spec, without `implementation`")
+
+    def is_for(self, implementation: str, instance: str) -> bool:
+        """True if it applies to the test of some code or, without that, to an instance's check."""
+        if self.instances:
+            return not implementation and instance in self.instances
+        return self.implementation in ("", implementation)
+
+    def covers(self, omission: Omission, subject: str) -> bool:
+        """True if it names the omission's kind and one of its subjects."""
+        if omission.kind.name.lower() != self.kind:
+            return False
+        return not self.subjects or subject in self.subjects or omission.subject in self.subjects
+
+    def as_toml(self) -> str:
+        """The entry as a manifest has it."""
+        keys = ("kind", "subjects", "implementation", "instances")
+        lines = [_assignment(key, getattr(self, key)) for key in keys if getattr(self, key)]
+        return "\n".join([f"[[{ACCEPTED_DOUBTS}]]", *lines, _assignment("because", self.because)])
+
+
+def _assignment(key: str, value: str | tuple[str, ...]) -> str:
+    line = f"{key} = {json.dumps(value, ensure_ascii=False)}"
+    if isinstance(value, str) or len(line) <= _WIDTH:
+        return line
+    items = "".join(f"{json.dumps(item, ensure_ascii=False)},\n" for item in value)
+    return f"{key} = [\n{textwrap.indent(items, '    ')}]"
+
+
+def with_reasons(
+    omissions: Iterable[Omission], accepted: Sequence[AcceptedDoubt]
+) -> Iterator[Omission]:
+    """Give each accepted doubt its reason. A list is split if only some of it is accepted."""
+    for omission in omissions:
+        by_reason: dict[str, list[str]] = {}
+        for subject in omission.subjects if omission.is_doubt else ():
+            reasons = (entry.because for entry in accepted if entry.covers(omission, subject))
+            by_reason.setdefault(" ".join(next(reasons, "").split()), []).append(subject)
+        if not any(by_reason):
+            yield omission
+            continue
+        for reason, subjects in by_reason.items():
+            yield replace(
+                omission, subject=", ".join(subjects), parts=tuple(subjects), accepted=reason
+            )
