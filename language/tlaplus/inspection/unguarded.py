@@ -121,8 +121,8 @@ class _Rewritten:
                 return replace(term, body=body)
             case Builtin(name) if name == AND or (name == OR and self._parts.is_action(term)):
                 return replace(term, arguments=tuple(self._term(x, drawn) for x in term.arguments))
-            case Call() if (body := self._opened(term)) is not None:
-                return self._term(body, drawn)
+            case Call() if (opened := self._opened(term)) is not None:
+                return self._term(opened, drawn)
             case _ if not self._parts.is_action(term):
                 return self._guard(term, drawn)
             case Binding(Binder.EXISTS):

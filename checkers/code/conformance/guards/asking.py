@@ -67,6 +67,7 @@ class GuardDriver:
         self._flaws = flaws
         self._patience = patience
         self._start = -1
+        self._has_refused = False
         self._run: SessionRun | None = None
 
     def __call__(self, walks: Iterable[Callable[[GuardDriver], None]]) -> None:
@@ -110,6 +111,7 @@ class GuardDriver:
     def _begin(self, start: int) -> None:
         self.close()
         self._start = start
+        self._has_refused = False
         instance = self._instance
         run = SessionRun(
             adapter=self._adapter,
@@ -123,23 +125,42 @@ class GuardDriver:
         run.start(stored(instance.parameters), self._flaws, self._graph.named(start))
 
     def ask(self, edge: Edge) -> Observation:
-        """Ask for a step out of the session's state, and note the reaction in the edge."""
-        self._tick()
-        self.done.steps += 1
-        self.asked = edge
-        try:
-            seen, is_sound = self._reaction(edge)
-        except (ReplayStopped, UsageError) as error:
-            seen = Observation(Reaction.FAILED, because=str(error))
+        """Ask for a step out of the session's state, and note the reaction in the edge.
+
+        A refusal may leave a trace that no state shows, as in a counter of the adapter. So a
+        surprise after one counts only if a new session has it too.
+        """
+        path = list(self.path)
+        seen, is_sound = self._observed(edge)
+        is_expected = seen.target == edge.target or (edge.dropped and seen is _REFUSED)
+        if self._has_refused and (seen.reaction is Reaction.FAILED or not is_expected):
+            self.close()
+            with suppress(ReplayStopped, UsageError):
+                if self.follow(self._start, path) is None:
+                    return self.ask(edge)
+            seen = Observation(Reaction.FAILED, because="the steps before it do not repeat")
             is_sound = False
-        self._tick()
-        self.asked = None
-        edge.seen = seen
-        if seen.reaction is not Reaction.REFUSED:
+        if not self._graph.is_of_design(edge):
+            edge.seen = seen
+        if seen.reaction is Reaction.REFUSED:
+            self._has_refused = True
+        else:
             self.path.append(edge)
         if not is_sound:
             self.close()
         return seen
+
+    def _observed(self, edge: Edge) -> tuple[Observation, bool]:
+        self._tick()
+        self.done.steps += 1
+        self.asked = edge
+        try:
+            observed = self._reaction(edge)
+        except (ReplayStopped, UsageError) as error:
+            observed = Observation(Reaction.FAILED, because=str(error)), False
+        self._tick()
+        self.asked = None
+        return observed
 
     def _reaction(self, edge: Edge) -> tuple[Observation, bool]:
         """The reaction, and True if the session can go on from the state that it names."""

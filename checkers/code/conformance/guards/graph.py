@@ -102,7 +102,7 @@ class UnguardedGraph:
     ) -> None:
         self.semantics = semantics
         self.rule = rule
-        self.tick: Callable[[], None] = lambda: None
+        self.tick: Callable[[], object] = lambda: None
         self.claims = [name for name in semantics.safety if claims is None or name in claims]
         self.states: list[State] = []
         self.came: dict[int, Edge | None] = {}

@@ -215,6 +215,21 @@ def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
     assert verdicts(result) == {SHIPPED: "undecided"}
 
 
+def test_a_refusal_may_leave_a_trace_in_the_adapter():
+    class Numbering(Server):
+        hidden = ("calls",)
+        calls = 0
+
+        def apply(self, label, before, after):
+            self.calls += label.action == "trim" and not self.shipped
+            if not (self.calls and label.action == "ship"):
+                super().apply(label, before, after)
+
+    instance = instantiate(Journal, {"segments": 2})
+    result = conform(instance, attached(Numbering), stages=["guards"], strict=True)
+    assert verdicts(result) == {SHIPPED: "kept"}
+
+
 class Vault(Spec):
     """Either of two guards would keep the secret."""
 
