@@ -8,9 +8,11 @@ import sys
 import time
 from collections import Counter, defaultdict
 from dataclasses import replace
-from itertools import groupby
+from itertools import groupby, takewhile
 from pathlib import Path
 from tempfile import TemporaryDirectory
+
+from quorate.support.limits import Deadline
 
 from .cases import ATTACHMENTS, Case, case_of
 from .rules import Ending, Finding, project_in
@@ -21,6 +23,8 @@ def main() -> int:
     parser.add_argument("first", type=int, help="the first seed")
     parser.add_argument("count", type=int, nargs="?", default=1, help="the number of cases")
     parser.add_argument("--every", type=int, default=1, help="the distance between two seeds")
+    parser.add_argument("--matching", default="", help="only cases whose description has this text")
+    parser.add_argument("--seconds", type=float, help="start no case later than this")
     parser.add_argument("--attach", choices=ATTACHMENTS, help="attach all code in this way")
     parser.add_argument("--command", choices=["ci", "conform"], help="default: drawn")
     parser.add_argument("--strict", action=argparse.BooleanOptionalAction, help="default: drawn")
@@ -38,13 +42,18 @@ def main() -> int:
         _write(drawn(options.first), options.write)
         return 0
     seeds = range(options.first, options.first + options.count * options.every, options.every)
+    deadline = Deadline(options.seconds)
+    timely = takewhile(lambda _: not deadline.is_over, seeds)
+    chosen = (case for case in map(drawn, timely) if options.matching in str(case))
     findings = []
     with TemporaryDirectory() as folder:
-        for subject, cases in groupby(map(drawn, seeds), key=lambda case: case.subject):
+        for subject, cases in groupby(chosen, key=lambda case: case.subject):
             with project_in(Path(folder, str(subject.seed)), subject) as project:
                 for case in cases:
                     findings.append(project.judge(case))
                     _show(findings[-1], verbose=options.verbose)
+    if not findings:
+        parser.error("no case is left to run")
     _summarise(findings)
     return int(any(finding.breaches for finding in findings))
 
@@ -77,6 +86,7 @@ def _summarise(findings: list[Finding]) -> None:
     harmful = [finding for finding in findings if finding.case.truth.is_harmful]
     right = [finding for finding in findings if finding.case.is_right]
     breached = sum(bool(finding.breaches) for finding in findings)
+    print(f"seeds {findings[0].case.seed} to {findings[-1].case.seed}")
     print(f"{len(findings)} cases: {len(harmful)} harmful, {len(right)} right, {breached} breached")
     strict = [finding for finding in harmful if finding.case.is_strict]
     spared = [finding.case.seed for finding in strict if finding.ending is not Ending.FAILED]

@@ -27,7 +27,7 @@ from .drawing import (
     effects_of,
     subject_of,
 )
-from .search import RESULTS, Machine, Run, Truth, truth_about
+from .search import RESULTS, Machine, Run, Truth, is_atomic, truth_about
 from .servers import Style
 
 CASES_PER_SUBJECT = 25
@@ -74,6 +74,15 @@ class Case:
         return len(self.reported) <= len(self.subject.design.variables)
 
     @property
+    def changes_hidden_state(self) -> bool:
+        """True if a mutation is about an effect on a variable that the adapter hides."""
+        effects = [part for m in self.mutations for part in (m.old, m.new)]
+        for mutation in self.mutations:
+            if mutation.mistake in _SPLITS:
+                effects += self.subject.design.step(mutation.step).effects
+        return any(isinstance(e, Effect) and e.variable not in self.reported for e in effects)
+
+    @property
     def is_split(self) -> bool:
         return any(mutation.mistake in _SPLITS for mutation in self.mutations)
 
@@ -101,8 +110,8 @@ class Case:
 
     @property
     def is_right(self) -> bool:
-        """A split step is never known to be right, since the search overlaps only two steps."""
-        return not (self.truth.is_harmful or self.is_split)
+        """The search overlaps only two steps, so a split step has to be as good as atomic."""
+        return not self.truth.is_harmful and is_atomic(self._machine(self.mutations))
 
     def has(self, flaw: Mutation, run: Run) -> bool:
         """True if the code has a flaw, and the flaw changes what it does along a run."""

@@ -195,6 +195,9 @@ def _ended(case: Case, command, *, clears: bool = False) -> tuple[Ending, str]:
 
 
 def _names_a_culprit(case: Case, result: api.Result) -> bool:
-    doubts = [doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]
+    general = [*_ABOUT_TIME]
+    if not case.changes_hidden_state:  # That doubt names steps for another reason.
+        general.append(OmissionKind.HIDDEN_STATE)
+    doubts = [doubt for doubt in result.doubts if doubt.kind not in general]
     words = {word for doubt in doubts for word in re.findall(r"\w+", str(doubt))}
     return bool(words & case.culprits)

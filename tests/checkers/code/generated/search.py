@@ -213,6 +213,23 @@ def truth_about(code: Machine, spec: Machine, reported: Collection[str]) -> Trut
     return Truth(code.counterexample(spec.design.claims), _difference(code, spec, reported))
 
 
+def is_atomic(code: Machine) -> bool:
+    """True if no crash leaves half a step, and no step falsifies a guard that another waits on."""
+    waiting = {step.name for step in code.design.steps if step.pause == 0}
+    if any(code.steps[name].kind == "deliver" for name in waiting):
+        return False  # Two steps could take the same message.
+    for state, _ in code.reachable() if code.is_async else ():
+        afters = {move: after for move, after, _ in code.allowed(state)}
+        for move, left in code.torn(state):
+            if not _is_whole(code, left, code, (state, afters[move]), code.variables):
+                return False
+        begun = {move for move in afters if move.step in waiting}
+        for after in afters.values():
+            if begun and not begun <= {move for move, _, _ in code.allowed(after)}:
+                return False
+    return True
+
+
 def _difference(code: Machine, spec: Machine, reported: Collection[str]) -> Run | None:
     """Take both through all runs of the spec. They may part unseen, so states come in pairs."""
     runs = {(spec.initial, code.initial): ()}
@@ -245,11 +262,18 @@ def _torn(code: Machine, spec: Machine, state: State, reported: Collection[str])
     for move, left in code.torn(state):
         if move not in afters or Move(CRASH) not in spec.moves(afters[move]):
             continue
-        whole = [spec.take(before, Move(CRASH))[0] for before in (state, *afters.values())]
-        seen = code.shown(left, reported)
-        if not any(_has_lost_only_messages(seen, spec.shown(end, reported)) for end in whole):
+        if not _is_whole(code, left, spec, (state, *afters.values()), reported):
             return move, Move(CRASH)
     return None
+
+
+def _is_whole(
+    code: Machine, left: State, spec: Machine, states: Iterable[State], reported: Collection[str]
+) -> bool:
+    """True if a crash has left what it leaves in one of some states, apart from lost messages."""
+    ends = [spec.take(state, Move(CRASH))[0] for state in states]
+    seen = code.shown(left, reported)
+    return any(_has_lost_only_messages(seen, spec.shown(end, reported)) for end in ends)
 
 
 def _has_lost_only_messages(seen: dict, wanted: dict) -> bool:
