@@ -62,7 +62,8 @@ class Session(Protocol):
         """Make the implementation take the step that leads the spec from `before` to `after`.
 
         Read `after` only to learn what the label does not say, such as which message was taken.
-        Never copy values from `after` into the code. May raise StepRefused or NondeterministicStep.
+        Never copy values from `after` into the code. If the spec's action has a result, return the
+        code's. May raise StepRefused or NondeterministicStep.
         """
 
     def project(self) -> Named:
@@ -337,7 +338,7 @@ class AsyncSession(Protocol):
     """A `Session` whose methods are coroutines; those of the optional protocols may be, too."""
 
     async def apply(self, label: Label, before: Named, after: Named) -> object:
-        """See `Session.apply`. With `Control.SCHEDULED`, return what the spec's action returns."""
+        """See `Session.apply`."""
 
     async def project(self) -> Named:
         """See `Session.project`."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from ..language.declare.processes import move_of
-from ..language.semantics import Semantics
+from ..language.semantics import ObservableSemantics, Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 from ..traces.differences import state_differences
@@ -110,12 +110,13 @@ def _after(
         for own, target in same or told or taken:
             found.setdefault(target, Alternative(extended(run, own, target)))
         if not taken:
-            is_cut = _is_cut(run.states[-1], label, other)
-            found.setdefault(run.states[-1], Alternative(run, refuses=True, is_cut=is_cut))
+            cut = is_cut(run.states[-1], label, other)
+            found.setdefault(run.states[-1], Alternative(run, refuses=True, is_cut=cut))
     return _nearest_first(found.values(), trace.named(step))
 
 
-def _is_cut(state: State, label: Label, other: Semantics) -> bool:
+def is_cut(state: State, label: Label, other: Semantics) -> bool:
+    """True if it is a bound or a failure that leaves a step without a next state."""
     return replace(label, choices=()) in other.cut(state) or bool(other.taken(state, label))
 
 
@@ -128,6 +129,15 @@ def _hidden(trace: Trace, step: int, alternative: Alternative) -> str:
     fields = ", ".join(difference.field for difference in apart)
     what = f"{step_text(trace.labels[step - 1])} changes" if step else "differs at the start"
     return f"the adapter does not show what {what}: {fields}"
+
+
+def state_like(semantics: ObservableSemantics, values: State) -> State | None:
+    """A state with these values, whether a run leads there or not; None if the types forbid it."""
+    start = next((x for x in semantics.initial_states() if not isinstance(x, Trap)), None)
+    if start is None:
+        return None
+    every = zip(semantics.variables, start, values, strict=True)
+    return semantics.assigned(start, {name: new for name, old, new in every if old != new})
 
 
 def extended(run: Trace, label: Label, target: State) -> Trace:

@@ -22,6 +22,7 @@ class FlawEvidence(Enum):
     NEITHER = "neither"
     LEFT_EARLIER = "left_earlier"
     NOT_SHOWN = "not_shown"
+    ASSUMED = "assumed"
 
 
 @dataclass(frozen=True)
@@ -41,11 +42,15 @@ class LaterDivergence:
 
 @dataclass(frozen=True)
 class FlawFinding:
-    """The evidence, with a `detail` that says in words where it was seen."""
+    """The evidence, with a `detail` that says in words where it was seen.
+
+    If it rests on a result that the adapter need not return, it `may_be_accident`.
+    """
 
     evidence: FlawEvidence
     detail: str
     later: LaterDivergence | None = None
+    may_be_accident: bool = False
 
     @property
     def only_differs(self) -> bool:

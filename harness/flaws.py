@@ -2,15 +2,16 @@
 
 The step that counts is the first at which the flawed and the correct design differ in something
 that the adapter shows. To leave the flawed trace clears nothing: the code has to follow the correct
-design through that step, which a session of its own tests. Nor may it fall back to the flawed
-design's values in the rest of the trace, as when a crash undoes a write that looked right.
+design through that step, which a session of its own tests. Code that passes this is taken
+through all of the trace by `whole_trace.py`, since it may fall back to the flawed design later.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import combinations, islice
 from typing import TypeVar
 
 from ..language.instance import Instance
@@ -19,7 +20,7 @@ from ..language.retries import with_capacity
 from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap
-from ..support.omissions import OmissionKind
+from ..support.omissions import OmissionKind, sentences
 from ..traces.claims.continuation import can_continue, escape_path
 from ..traces.claims.verification import variables_read, verify_claim
 from ..traces.differences import state_differences
@@ -37,20 +38,20 @@ from .designs import (
     twice_around,
     with_claim,
     with_process_run_on,
-    with_rest,
 )
-from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
-from .lockstep.derived import shown_steps
-from .lockstep.line_tracing import Mismatch, mismatches
+from .flaw_findings import FlawEvidence, FlawFinding
+from .lockstep.line_tracing import mismatches
 from .lockstep.session_run import BY_ENVIRONMENT
 from .replay import PARTED, ReplayResult, follow, omitting
+from .whole_trace import WholeTraceResult, WholeTraceTest, only
 
 STUCK = ("always_possible", "deadlock", *OF_RUNS)
 """Kinds of claim that are violated by a dead end or a loop."""
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
-_MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
+_OF_RESULTS = OmissionKind.WRONG_RESULT, OmissionKind.UNCOMPARED_RESULT
+_MOST_DESIGNS = 8  # in which the whole trace is taken, if it has flaws that it does not need
 _MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
 
 Flaws = frozenset[str]
@@ -62,33 +63,109 @@ class FlawTester:
     """Tests code for the flaws of a trace.
 
     `design` gives the trace's instance with other flaws. `switches` are passed to the adapter.
-    `detours` keeps the searches for each flaw, so testers of one trace can share it.
+    `detours` keeps the searches for each flaw, so testers of one trace can share it. With
+    `strict`, the results of steps count with every `Control`.
     """
 
     design: Callable[[Flaws], Instance]
     adapter: AnyAdapter
     switches: tuple[str, ...] = ()
     detours: dict[str, Trace | None] = field(default_factory=dict)
+    strict: bool = False
 
     def judged(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         """Add the finding to the result of a replay that has reached the code."""
-        judged = self._with_finding(trace, result)
-        is_cleared = judged.finding is not None and judged.finding.evidence is FlawEvidence.CORRECT
-        may_lose = self.adapter.control is Control.SCHEDULED and loses_power(self.adapter)
-        if is_cleared and may_lose and any(label.kind is Kind.CRASH for label in trace.labels):
-            return omitting(judged, [OmissionKind.REPLAYED_CRASH.of()])
-        return judged
-
-    def _with_finding(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         flaws = frozenset(trace.meta.flaws)
-        whole = self._pair(trace, flaws, frozenset()).judged(result)
-        if len(flaws) == 1 or result.outcome is Outcome.ADAPTER_ERROR:
-            return whole
-        needed = frozenset(name for name in flaws if not self._fails(trace, flaws - {name}))
-        findings = {
-            name: self._of_flaw(trace, result, name, needed) for name in sorted(needed or flaws)
-        }
-        return _combined(whole, findings)
+        judged = self._pair(trace, flaws, frozenset()).judged(result)
+        spare: Flaws = frozenset()
+        if len(flaws) > 1 and result.outcome is not Outcome.ADAPTER_ERROR:
+            needed = frozenset(name for name in flaws if not self._fails(trace, flaws - {name}))
+            tested = needed or flaws
+            findings = {name: self._of_flaw(trace, result, name, needed) for name in sorted(tested)}
+            judged = _combined(judged, findings)
+            spare = flaws - tested
+        return self._in_whole(trace, judged, spare, partial(self._is_allowed_by_flaw, trace))
+
+    def judged_after_repair(
+        self,
+        trace: Trace,
+        run: Trace,
+        result: ReplayResult,
+        must_refuse: Callable[[int, State], bool],
+    ) -> ReplayResult:
+        """Do so for a trace whose design is gone, and of which the code was given the first `run`.
+
+        `design` has to give the spec for any flaws. `must_refuse` is that of a `WholeTraceTest`.
+        """
+        judged = self._pair(run, frozenset(), frozenset()).judged(result)
+        # Until the designs are told apart, the code's results were compared with the wrong one.
+        kept = tuple(doubt for doubt in judged.omissions if doubt.kind not in _OF_RESULTS)
+        notes = (note for note in judged.notes if note not in sentences(judged.omissions))
+        judged = omitting(replace(judged, omissions=(), notes=tuple(notes)), list(kept))
+        return self._in_whole(trace, judged, frozenset(), must_refuse)
+
+    def _in_whole(
+        self,
+        trace: Trace,
+        judged: ReplayResult,
+        spare: Flaws,
+        must_refuse: Callable[[int, State], bool],
+    ) -> ReplayResult:
+        """Revise a finding by the whole trace. The code may have any of the `spare` flaws."""
+        finding = judged.finding
+        if finding is None or finding.evidence is FlawEvidence.FLAWED:
+            return judged
+        is_cleared = finding.evidence is FlawEvidence.CORRECT
+        is_open = finding.evidence is FlawEvidence.NOT_SHOWN or _has_left_by_result(trace, judged)
+        if not (is_cleared or is_open):
+            return judged
+        whole = self._whole(trace, spare, must_refuse)
+        if whole.finding is not None:
+            if is_cleared or whole.finding.evidence is FlawEvidence.FLAWED:
+                return replace(judged, finding=whole.finding, allowed=False, blind="")
+            return judged
+        if not is_cleared:
+            if not whole.is_told_by_result or len(trace.meta.flaws) > 1:
+                return judged
+            detail = "it returns the correct design's result where the flawed design has another"
+            judged = replace(_with(judged, FlawEvidence.CORRECT, detail), allowed=False, blind="")
+        steps = twice_around(trace)
+        places = [_place(step, steps.labels[step - 1]) for step in whole.unrelated[:1]]
+        notes = [f"apart from this mistake, the code differs from the spec {at}" for at in places]
+        doubts = list(dict.fromkeys(whole.doubts))
+        may_lose = self.adapter.control is Control.SCHEDULED and loses_power(self.adapter)
+        if may_lose and any(label.kind is Kind.CRASH for label in trace.labels):
+            doubts.append(OmissionKind.REPLAYED_CRASH.of())
+        return omitting(replace(judged, notes=(*judged.notes, *notes)), doubts)
+
+    def _whole(
+        self, trace: Trace, spare: Flaws, must_refuse: Callable[[int, State], bool]
+    ) -> WholeTraceResult:
+        """The run in the design with those `spare` flaws that fit the code, or else with none."""
+        flawed = self.design(frozenset(trace.meta.flaws))
+        subsets = (x for size in range(len(spare) + 1) for x in combinations(sorted(spare), size))
+        found = []
+        for flaws in islice(subsets, _MOST_DESIGNS):
+            test = WholeTraceTest(
+                trace=twice_around(trace),
+                flawed=flawed,
+                correct=self.design(frozenset(flaws)),
+                adapter=self.adapter,
+                switches=self.switches,
+                must_refuse=must_refuse,
+                strict=self.strict,
+            )
+            found.append(test.run())
+            if found[-1].finding is None:
+                return found[-1]
+        return found[0]
+
+    def _is_allowed_by_flaw(self, trace: Trace, step: int, state: State) -> bool:
+        """True if the flawed design takes a step in a state, and code is expected to refuse it."""
+        label = twice_around(trace).labels[step - 1]
+        if _is_assumed(self.adapter, label):
+            return False
+        return bool(_taken(self.design(frozenset(trace.meta.flaws)), state, label))
 
     def _pair(self, trace: Trace, flawed: Flaws, correct: Flaws) -> _DesignPair:
         return _DesignPair(self, trace, self.design(flawed), self.design(correct))
@@ -148,6 +225,17 @@ class FlawTester:
         """Take the steps of a design's run in a new session, whatever the run claims."""
         steps = partial(follow, _without_claim(run), self.adapter, flaws=self.switches)
         return with_capacity(design, lambda: steps(ir=design.ir, semantics=design.reference()))
+
+
+def _is_assumed(adapter: AnyAdapter, label: Label) -> bool:
+    return label.kind in BY_ENVIRONMENT or is_trusted(adapter, label)
+
+
+def _has_left_by_result(trace: Trace, result: ReplayResult) -> bool:
+    """True if the code has the trace's state after a step, but has returned something else."""
+    if result.outcome is not Outcome.STATE_MISMATCH or result.stopped_in is None:
+        return False
+    return not state_differences(trace.named(result.step), result.stopped_in)
 
 
 def _without_claim(run: Trace) -> Trace:
@@ -232,8 +320,7 @@ class _DesignPair:
         if not refused:
             return None
         label = steps.labels[refused[0][0] - 1]
-        is_assumed = label.kind in BY_ENVIRONMENT or is_trusted(self.tester.adapter, label)
-        return refused[0] if is_assumed else None
+        return refused[0] if _is_assumed(self.tester.adapter, label) else None
 
     def _exposed(self, result: ReplayResult) -> ReplayResult:
         """Judge code whose environment has broken an assumption of the correct design.
@@ -317,55 +404,10 @@ class _DesignPair:
             is_doubtful = found.refused and (refuses or result.outcome is Outcome.STEP_REFUSED)
             if is_doubtful:
                 return _not_shown(result, found.hidden)
-            relapse = None if done.refuses else self._relapse(steps, step, done.run)
-            return replace(result, finding=relapse) if relapse else _cleared(result)
+            return _cleared(result)
         if result.outcome is Outcome.STEP_REFUSED and not refuses:
             return _left_earlier(result)
         return _with(result, FlawEvidence.NEITHER, _NEITHER)
-
-    def _relapse(self, steps: Trace, taken: int, done: Trace) -> FlawFinding | None:
-        """Take the code on from a correct run, and find if it then shows the flaw's values.
-
-        `done` is the correct design's run up to the step `taken`, without the steps it refuses.
-        """
-        run = _on(self.correct, partial(with_rest, done, steps, taken))
-        if len(run) == len(done):
-            return None
-        followed = self.tester.follow(run, self.correct)
-        at = len(followed.seen)
-        shown = followed.stopped_in
-        if shown is None or not len(done) <= at < len(run):
-            return None
-        if followed.outcome is Outcome.STEP_REFUSED:  # Both designs take the step.
-            return None
-        step = taken + 1 + at - len(done)
-        correct = run.named(at)
-        evidence = _later_evidence(followed.seen[-1], shown, steps.named(step), correct)
-        if evidence is None or self._is_other_choice(run, at, shown):
-            return None
-        if self.correct.flaws and self._follows_flawless(steps, step):
-            return None
-        differences = state_differences(correct, shown)
-        earlier = tuple(shown_steps(run, followed.seen))
-        later = LaterDivergence(step, steps.labels[step - 1], shown, differences, earlier)
-        # The code of a process that misses a state runs on, so it may be several steps further.
-        if evidence is FlawEvidence.FLAWED and steps.move(step) is None:
-            detail = f"it looks right at step {taken}, but {_as_flawed(steps, step)}"
-            return FlawFinding(evidence, detail, later)
-        return FlawFinding(FlawEvidence.NEITHER, _MAY_BE_FLAWED, later)
-
-    def _is_other_choice(self, run: Trace, step: int, shown: Named) -> bool:
-        """True if the correct design can also end a step of its run in the code's state."""
-        ends = _taken(self.correct, run.states[step - 1], run.labels[step - 1])
-        targets = (end.target for end in ends if not isinstance(end.target, Trap))
-        states = (dict(zip(run.variables, target, strict=True)) for target in targets)
-        return any(not state_differences(state, shown) for state in states)
-
-    def _follows_flawless(self, steps: Trace, step: int) -> bool:
-        """True if the code is right up to a step, and so only lacks the trace's other flaws."""
-        flawless = self.tester.design(frozenset())
-        followed = self.tester.follow(_on(flawless, partial(retaken, steps)), flawless)
-        return followed.outcome is Outcome.REPRODUCED or len(followed.seen) > step
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult
@@ -498,40 +540,7 @@ def _sides_with(shown: Named, flawed: Named, correct: Named) -> bool:
     """True if the code has the flawed design's values where the two designs differ."""
     from_flawed = mismatches(flawed, shown)
     from_correct = mismatches(correct, shown)
-    return any(_only(from_correct, from_flawed)) and not any(_only(from_flawed, from_correct))
-
-
-def _later_evidence(
-    before: Named, shown: Named, flawed: Named, correct: Named
-) -> FlawEvidence | None:
-    """Judge a step on which the code has left the correct design. None if the flaw has no part.
-
-    A value that the code has merely kept may be the flawed design's by chance, as after a dropped
-    message. So may one among other wrong values.
-    """
-    wrong = mismatches(correct, shown)
-    as_flawed = frozenset(_only(wrong, mismatches(flawed, shown)))
-    if not as_flawed:
-        return None
-    if as_flawed != wrong:
-        is_ignored = shown == before
-        return None if is_ignored else FlawEvidence.NEITHER
-    is_kept = as_flawed <= mismatches(correct, before)
-    return FlawEvidence.NEITHER if is_kept else FlawEvidence.FLAWED
-
-
-def _only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mismatch]:
-    """The mismatches with one state at places where there is none with the other."""
-    for mismatch in these - those:
-        places = (other.field for other in those if not (other.is_element and mismatch.is_element))
-        if not any(_overlap(mismatch.field, place) for place in places):
-            yield mismatch
-
-
-def _overlap(place: str, other: str) -> bool:
-    """True if two fields are the same, or one is a part of the other."""
-    shorter, longer = sorted((place, other), key=len)
-    return longer == shorter or longer.startswith((f"{shorter}[", f"{shorter}."))
+    return any(only(from_correct, from_flawed)) and not any(only(from_flawed, from_correct))
 
 
 def _look_alike(shown: Named, flawed: Named, correct: Named) -> bool:

@@ -61,6 +61,8 @@ def judge_replay(
     `correct` is the same replay without them, if the trace has any. Most code has no flaw switches
     and behaves the same both ways; then `correct` decides.
     """
+    if result.repair:
+        return of_correct(about, result)
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
     if has_mistake(correct):
@@ -120,7 +122,9 @@ def has_mistake(result: ReplayResult) -> bool:
 def _of_finding(about: TraceMeta, result: ReplayResult, finding: FlawFinding) -> ReplayVerdict:
     reproduced = result.outcome is Outcome.REPRODUCED
     match finding.evidence:
-        case FlawEvidence.FLAWED if reproduced:
+        case FlawEvidence.ASSUMED:
+            return _good("the counterexample says nothing of the code", finding.detail)
+        case FlawEvidence.FLAWED if reproduced and finding.later is None:
             return _bad(_MISTAKE, f"it follows the flawed design to where {about.property} fails")
         case FlawEvidence.FLAWED:
             return _bad(_MISTAKE, finding.detail)

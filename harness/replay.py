@@ -84,7 +84,8 @@ class ReplayResult:
     states for as long as they agreed, twice around a loop, and `stopped_in` is its state after the
     step on which it has not. `finding` says if the code has the trace's flaws (see `flaws.py`).
     With `is_judged_by_code`, the claim was checked on the code's own state. `statements` are the
-    requests to servers of steps that have overlapped or met a fault.
+    requests to servers of steps that have overlapped or met a fault. If the spec no longer has the
+    counterexample that has run on the code, `repair` says where it differs.
     """
 
     outcome: Outcome
@@ -112,6 +113,7 @@ class ReplayResult:
     finding: FlawFinding | None = None
     is_judged_by_code: bool = field(default=False, repr=False, compare=False)
     statements: tuple[StatementRow, ...] = field(default=(), repr=False, compare=False)
+    repair: str = ""
 
     @property
     def as_expected(self) -> bool:
@@ -142,7 +144,7 @@ class ReplayResult:
         told += self.diff
         if self.why_not is not None:
             told += self.why_not.lines()
-        return (*told, *self.notes)
+        return (*told, *filter(None, [self.repair]), *self.notes)
 
 
 def replay(
@@ -198,8 +200,12 @@ def replay_alone(
     step_limit: float = 10.0,
     judge: Judge | None = None,
     instance: Instance | None = None,
+    strict: bool = False,
 ) -> ReplayResult:
-    """Replay as `replay` does, for a caller that asks CPython itself."""
+    """Replay as `replay` does, for a caller that asks CPython itself.
+
+    With `strict`, a wrong result of a step is a divergence with every `Control`.
+    """
     trace.validate()
     if trace.variables != tuple(variable.name for variable in ir.variables):
         raise TraceError(f"the trace's variables are not those of {ir.name}")
@@ -210,6 +216,34 @@ def replay_alone(
         reason = "an implementation cannot be put into the first state, which need not be reachable"
         told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
         return changed(told, outcome=Outcome.INCONCLUSIVE)
+    return replay_on_code(
+        trace,
+        semantics,
+        adapter,
+        ir=ir,
+        universe=universe,
+        flaws=flaws,
+        step_limit=step_limit,
+        judge=judge,
+        instance=instance,
+        strict=strict,
+    )
+
+
+def replay_on_code(
+    trace: Trace,
+    semantics: Semantics,
+    adapter: AnyAdapter,
+    *,
+    ir: SpecIR,
+    universe: Universe | None = None,
+    flaws: tuple[str, ...] | None = None,
+    step_limit: float = 10.0,
+    judge: Judge | None = None,
+    instance: Instance | None = None,
+    strict: bool = False,
+) -> ReplayResult:
+    """The second half of `replay_alone`. Without a `universe`, no way out of a loop is tried."""
     chosen = trace.meta.flaws if flaws is None else flaws
     code = _CodeReplay(
         trace=trace,
@@ -220,6 +254,7 @@ def replay_alone(
         semantics=semantics,
         universe=universe,
         instance=instance,
+        strict=strict and not trace.meta.flaws,
     )
     with outside.recording() as record:
         result = code.replay(chosen, LONG_WAIT)
@@ -227,6 +262,8 @@ def replay_alone(
     if result.outcome in _FOLLOWED:
         early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
         result = omitting(result, [*pending_work(result.compared.pending), *early])
+        if not trace.meta.flaws:  # Otherwise right code may well return other results.
+            result = omitting(result, list(result.compared.results.doubts()))
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
         return result
     # This trace claims only that the states agree.
@@ -355,6 +392,7 @@ class _CodeReplay:
     semantics: Semantics | None = None
     universe: Universe | None = None
     instance: Instance | None = None
+    strict: bool = False
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
@@ -397,6 +435,9 @@ class _CodeReplay:
                     before = trace.named(index - 1)
                     after = trace.named(index)
                     shown = run.step(trace.labels[index - 1], before, after)
+                    is_needed = trace.meta.needs_result and index == len(trace.labels)
+                    if is_needed or (self.strict and run.result is not None):
+                        run.require_result()
                     if index == len(trace.labels) and trace.meta.engine == "conform":
                         self._tear(run, trace.states[index - 1], trace.labels[index - 1])
             except ReplayStopped as stopped:

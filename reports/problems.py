@@ -303,6 +303,11 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
         told += "".join(f": {flaw.text}" for flaw in case.flaws)
         has_run = case.shown is not None
         return ReportedProblem(weight, f"{told}.", link, judged.place, has_run=has_run)
+    if case is None and judged.readings:
+        told = f"{subject} fails on the saved counterexample {judged.instance}: "
+        return ReportedProblem(
+            weight, f"{told}{'; '.join(judged.surprises)}.", f"{protocol.name}/code"
+        )
     why = judged.surprises or [reading.text for reading in judged.readings] or ["it differs"]
     told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
     return ReportedProblem(weight, told, link, judged.place, has_run=bool(case and case.shown))

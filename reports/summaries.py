@@ -249,9 +249,11 @@ class FlawVerdict(VerdictEnum):
     """The verdict on code that was tried on a counterexample.
 
     MISTAKEN code has the mistake, and code that DIFFERS leaves a run that the correct spec allows.
+    DOUBTED code is not cleared, but that is only a doubt.
     """
 
     CORRECT = "correct", Status.HOLDS
+    DOUBTED = "doubted", Status.HOLDS
     MISTAKEN = "mistaken", Status.VIOLATED
     DIFFERS = "differs", Status.VIOLATED
     INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE

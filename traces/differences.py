@@ -201,15 +201,16 @@ def _is_partial(ours: Value, theirs: Value) -> bool:
 
 def first_text(value: object) -> str | None:
     """Find the first string in a projected value."""
-    return next((one for one in _parts(value) if isinstance(one, str)), None)
+    return next((one for one in parts_of(value) if isinstance(one, str)), None)
 
 
 def hides_anything(value: object) -> bool:
     """True if a projected value is, or has, a sentinel."""
-    return any(one is IGNORE or isinstance(one, AnyOf) for one in _parts(value))
+    return any(one is IGNORE or isinstance(one, AnyOf) for one in parts_of(value))
 
 
-def _parts(value: object) -> Iterator[object]:
+def parts_of(value: object) -> Iterator[object]:
+    """A value, and all values inside it."""
     yield value
     inner: Iterable[object] = ()
     match value:
@@ -224,7 +225,7 @@ def _parts(value: object) -> Iterator[object]:
         case _:
             inner = (one for _, one in record_fields(value))
     for one in inner:
-        yield from _parts(one)
+        yield from parts_of(one)
 
 
 def unified(found: Sequence[FieldDiff], left: str, right: str) -> tuple[str, ...]:

@@ -158,6 +158,7 @@ class TraceMeta:
     4. `forbidden` is a step that the spec does not have after the last state, and code has taken.
     5. With `overlap`, the steps after its start are one order of those that overlapped in the code.
     6. With `keys`, the code took these steps for one key, among those of others.
+    7. With `needs_result`, code has returned a wrong result from the last step.
     """
 
     model: str
@@ -179,6 +180,7 @@ class TraceMeta:
     roles: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
     failed_at: SourceLine | None = dataclasses.field(default=None, compare=False)
     keys: KeyedSteps | None = None
+    needs_result: bool = False
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

@@ -255,7 +255,7 @@ def _replayed(
             return done
     if code is not None and document.is_of_nodes:
         implementation(model, code, ())  # A name that is wrong has a better message.
-    return judged_replay(load(document, model), code, fixed=fixed)
+    return judged_replay(load(document, model, for_code=code is not None), code, fixed=fixed)
 
 
 def _document(source: _Source) -> ItfDocument:

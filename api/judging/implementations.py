@@ -18,7 +18,7 @@ from ...harness.adapter import Control
 from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
 from ...harness.nodes.events import NodeSystem
 from ...harness.outside import stall_doubts
-from ...harness.replay import ReplayResult
+from ...harness.replay import ReplayResult, omitting
 from ...harness.servers.leases import without_setup
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
@@ -26,7 +26,7 @@ from ...language.ir.capacity import CapacityLimitReached
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from ...support.errors import UsageError
-from ...support.omissions import OmissionKind, SourceLine, sentences
+from ...support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ...support.plurals import counted
 from ...support.results import Status, TestedCode
 from ...support.stalls import WorkerStalled
@@ -82,6 +82,8 @@ class ConformanceJob:
     stages: tuple[CampaignStage, ...] | None = None
     seed: int = 0
     cores: int = 1
+    is_saved: bool = False
+    """True for a `trace` that an earlier run has left, which `entry` only names."""
     strict: bool = False
 
     @property
@@ -157,6 +159,8 @@ def judge_code(
     """
     try:
         model = from_manifest(case.manifest).for_code(case.code.name)
+        if case.is_saved:
+            return _of_saved(case, model)
         if (system := free_nodes(model, case.code.name)) is not None:
             found = _of_nodes(case, model, system, limits, trace_dir)
             return replace(found, tested=_tested(model, case.code.name))
@@ -377,10 +381,13 @@ def _with_divergence(
 def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> JobResult:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
+    loaded = replace(loaded, strict=case.strict)
     name = case.code.name
     about = loaded.trace.meta
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
+    if correct.finding is not None and correct.finding.may_be_accident:
+        return _doubted(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     if about.flaws:
         readings.append(judge_replay(about, flawed, correct))
@@ -441,6 +448,94 @@ def _surprises(
         yield f"expected {said} with the flaw, got {flawed.outcome.value}: {flawed.reason}"
     elif said is None and not follows and readings[-1].mark is CodeGrade.BAD:
         yield readings[-1].text
+
+
+# -- tried on the counterexamples of earlier designs ----------------------------------------------
+
+
+def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
+    """Run a saved counterexample on the code if the spec no longer has it.
+
+    Otherwise the result has no evidence. Only code that goes wrong in a strict project fails.
+    """
+    began = time.perf_counter()
+    path = case.trace
+    assert isinstance(path, Path)
+    name = case.code.name
+    skipped = _judged(case, verdict=FlawVerdict.CORRECT)
+    if (system := free_nodes(model, name)) is not None:
+        system.close()
+        return skipped
+    try:
+        loaded = replace(replay.load(path, model, for_code=True), strict=case.strict)
+        if not replay.is_outdated(loaded):
+            return skipped
+        result = replay.run(loaded, name)
+    except UsageError:
+        unusable = OmissionKind.UNUSABLE_TRACE.of(str(path))
+        return replace(skipped, doubts_without_evidence=(unusable,))
+    reading = of_correct(loaded.trace.meta, result)
+    is_wrong = reading.mark is CodeGrade.BAD and result.finding is not None
+    if reading.mark is CodeGrade.GOOD or (is_wrong and case.strict):
+        found = _replayed_once(case, loaded, result, began)
+    elif has_mistake(result):
+        return _doubted(case, loaded, result, began, OmissionKind.REPEATED_MISTAKE)
+    else:
+        return _doubted(case, loaded, result, began, OmissionKind.UNCLEARED_TRACE)
+    if not is_wrong:
+        return found
+    verdict = FlawVerdict.MISTAKEN if has_mistake(result) else FlawVerdict.DIFFERS
+    surprises = reading.text, result.repair
+    return replace(found, verdict=verdict, surprises=surprises, traces={name: path})
+
+
+def _replayed_once(
+    case: ConformanceJob,
+    loaded: replay.LoadedTrace,
+    result: ReplayResult,
+    began: float,
+    doubts: Sequence[Omission] = (),
+) -> JobResult:
+    """The result of a replay without flaws, as one that passes with some doubts."""
+    about = loaded.trace.meta
+    name = case.code.name
+    done = replay.summarise(loaded, omitting(result, list(doubts)), name)
+    pair = ReplayPair(
+        command=_fixed_command(case, about.model),
+        seconds=time.perf_counter() - began,
+        with_flaws=done,
+        without_flaws=done,
+        fails_without_flaws=False,
+    )
+    readings = (of_correct(about, result),)
+    return _judged(
+        case, evidence=pair, verdict=FlawVerdict.CORRECT, readings=readings, roles=about.roles
+    )
+
+
+def _doubted(
+    case: ConformanceJob,
+    loaded: replay.LoadedTrace,
+    result: ReplayResult,
+    began: float,
+    kind: OmissionKind,
+) -> JobResult:
+    """The result for code that a replay has not cleared, where that is only a doubt."""
+    about = loaded.trace.meta
+    subject = about.property
+    if kind is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
+        subject = result.finding.later.label.action
+    command = _fixed_command(case, about.model)
+    parts = of_correct(about, result).detail, result.repair, command and f"see `{command}`"
+    doubt = kind.of(subject, "; ".join(filter(None, parts)))
+    found = _replayed_once(case, loaded, result, began, [doubt])
+    return replace(found, verdict=FlawVerdict.DOUBTED)
+
+
+def _fixed_command(case: ConformanceJob, model: str) -> str:
+    if not isinstance(case.trace, Path):
+        return ""
+    return f"{replay_command(case.trace, model, case.code.name)} --fixed"
 
 
 # -- both -----------------------------------------------------------------------------------------

@@ -15,6 +15,7 @@ from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...support.processes import ProcessPool
@@ -29,6 +30,7 @@ from ..running.conform import ENGINE
 from ..running.saving import say_unsaved
 from .implementations import REPLAY, ConformanceJob, code_cases
 from .parallel import AnyCase, CiLimits, judge_all
+from .saved_traces import saved_cases, write_times
 from .specs import SpecCheckJob
 
 _MOST = 100_000
@@ -117,7 +119,8 @@ def judge_implementations(
     """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
     `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
-    once per implementation, not once per counterexample.
+    once per implementation, not once per counterexample. Code that has passed then gets the saved
+    counterexamples that the spec no longer has.
     """
     cases = code_cases(manifests, judged, slow=configuration.slow)
     driven = [case for case in cases if case.trace is None]
@@ -142,8 +145,22 @@ def judge_implementations(
     budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
     if any(result.reason == INTERRUPTED for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
+    folder = Path(configuration.trace_dir)
+    earlier = write_times(folder)
+    clock = Deadline(total)
     results = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    campaigns = [case for case in cases if case.trace is None]
+    saved = list(saved_cases(campaigns, [*judged, *results], folder, earlier))
+    if saved and not any(result.reason == INTERRUPTED for result in results):
+        budget = replace(budget, total=None if total is None else max(0.0, clock.remaining))
+        tried = _judged(saved, configuration, budget, cache=False, quiet=quiet, cluster=cluster)
+        results += filter(_says_anything, tried)
     return _without_repeats(results)
+
+
+def _says_anything(result: JobResult) -> bool:
+    """False for a saved trace that was not for the code to run."""
+    return bool(result.evidence or result.omissions) or result.verdict is not FlawVerdict.CORRECT
 
 
 def _without_repeats(results: Sequence[JobResult]) -> list[JobResult]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from itertools import chain
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from ...harness import outside
 from ...harness.adapter import Adapter, Control
 from ...harness.flaws import STUCK, FlawTester, lacks
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
+from ...harness.repairs import RepairTester, is_repaired, shows_mistake
 from ...harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
 from ...language.instance import Instance
 from ...language.retries import with_capacity
@@ -23,12 +25,13 @@ from ...traces import itf
 from ...traces.claims.lifted import LiftedTrace
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
-from ...traces.itf.retaking import needs_retaking, retaken
+from ...traces.itf.retaking import lacks_variables, needs_retaking, retaken
 from ...traces.trace import Outcome, Trace, TraceError, stored
 from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import model_reference
+from ..catalog.projects import is_strict
 from ..catalog.registry import find
 from ..observer import (
     running_user_code,
@@ -48,6 +51,8 @@ class LoadedTrace:
     model: Model
     instance: Instance
     trace: Trace
+    strict: bool | None = None
+    """The rules by which code is judged; None for those of the model's project."""
     searched: dict[str, tuple[TraceLifter, LiftedTrace | str]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
@@ -58,6 +63,11 @@ class LoadedTrace:
     detours: dict[str, Trace | None] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
+
+    @cached_property
+    def is_strict(self) -> bool:
+        """True if a wrong result of a step is a failure with every `Control`."""
+        return is_strict(self.model) if self.strict is None else self.strict
 
     def design(self, flaws: frozenset[str]) -> Instance:
         """The trace's instance with these flaws."""
@@ -74,11 +84,13 @@ def load(
     *,
     anywhere: bool = False,
     compiles: bool = True,
+    for_code: bool = False,
 ) -> LoadedTrace:
     """Read a trace and build its instance; `model` overrides the model that it names.
 
     Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
-    set. Raises UsageError (TraceError), SpecErrors.
+    set. A counterexample `for_code` may lack variables that a repair has added to the spec. Raises
+    UsageError (TraceError), SpecErrors.
     """
     document = path if isinstance(path, ItfDocument) else read_document(path)
     path = Path(document.path)
@@ -98,7 +110,10 @@ def load(
         instance = make(known, header.parameters, header.flaws)
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
-    trace = decoded(document, instance)
+    if for_code and shows_mistake(header) and lacks_variables(document, instance):
+        trace = with_capacity(instance, lambda: retaken(document, instance, completes=True))
+    else:
+        trace = decoded(document, instance)
     trace = replace(trace, meta=replace(trace.meta, roles=known.roles))
     return LoadedTrace(path, known, instance, trace)
 
@@ -153,7 +168,9 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
     lifting, found = loaded.searched[lift.entry.name]
     if isinstance(found, str):
         return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
-    concrete = LoadedTrace(loaded.path, lift.target, lifting.chain.concrete, found.run)
+    concrete = LoadedTrace(
+        loaded.path, lift.target, lifting.chain.concrete, found.run, loaded.is_strict
+    )
     result = lifting.judged(run(concrete, lift.implementation + suffix))
     return replace(result, expected=ended.expected, lifted=found)
 
@@ -185,7 +202,11 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             universe=instance.universe,
             flaws=flaws,
             instance=instance,
+            strict=loaded.is_strict,
         )
+        if adapter is not None and is_repaired(trace, result):
+            design = correct or loaded.design(frozenset(flaws))
+            return RepairTester(trace, result, design, adapter, flaws, loaded.is_strict).result()
         if adapter is None or result.on != IMPLEMENTATION:
             return result
         if not about.flaws:
@@ -193,7 +214,7 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         if correct is not None:
             tester = FlawTester(lambda flawed: instance if flawed else correct, adapter)
             return tester.judged(trace, result)
-        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)
+        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours, loaded.is_strict)
         if as_it_is or not flaws:
             return tester.judged(loaded.trace, result)
         # Code without a switch for the flaws follows a run that gets stuck, too.
@@ -201,6 +222,13 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             further = tester.judged(loaded.trace, result)
             return further if further.outcome is Outcome.NOT_REPRODUCED else result
         return result
+
+
+def is_outdated(loaded: LoadedTrace) -> bool:
+    """True for a counterexample that a repair has removed, in a configuration that should hold."""
+    if _failing_instance(loaded) is not None:
+        return False
+    return is_repaired(loaded.trace, with_capacity(loaded.instance, lambda: _run(loaded, None)))
 
 
 def _failing_instance(loaded: LoadedTrace) -> str | None:
@@ -232,7 +260,7 @@ def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) ->
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
         return ended
-    return replayed(loaded.trace, loaded.instance, adapter, flaws)
+    return replayed(loaded.trace, loaded.instance, adapter, flaws, strict=loaded.is_strict)
 
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
@@ -279,7 +307,7 @@ def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> Repl
     about = loaded.trace.meta
     if against is None or result.on != IMPLEMENTATION:
         return None
-    if about.flaws and not against.endswith(CORRECT):
+    if about.flaws and not (against.endswith(CORRECT) or result.repair):
         return judge_replay(about, result, run(loaded, f"{against}{CORRECT}"))
     return of_correct(about, result, accepted=accepted(loaded))
 

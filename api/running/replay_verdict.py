@@ -112,7 +112,11 @@ def judged_replay(loaded: LoadedTrace, against: str | None, *, fixed: bool) -> F
         against = corrected(against or loaded.model.only_implementation())
     result = run(loaded, against)
     reading = read(loaded, result, against)
-    status = _status_if_fixed(result, reading) if fixed else status_of(result)
+    status = status_of(result)
+    if fixed or (result.repair and loaded.trace.meta.engine == "conform"):
+        status = _status_if_fixed(result, reading)
+    elif result.repair and status is not Status.USAGE:  # It cannot end as it was recorded.
+        status = Status.VIOLATED
     return FinishedReplay(loaded, result, against, reading, status)
 
 

@@ -14,7 +14,8 @@ from ...api.running.causes import cause_of
 from ...api.running.replay_verdict import FinishedReplay, ReplayedFile
 from ...harness.flaw_findings import FlawEvidence
 from ...harness.judgement import has_mistake
-from ...harness.replay import ALL_AGREE, IMPLEMENTATION
+from ...harness.repairs import is_repaired
+from ...harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
 from ...support.omissions import limits_among, sentences
 from ...support.plurals import counted
 from ...support.results import Status
@@ -73,6 +74,8 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
     """All that is said of a replay, but its verdict and its steps."""
     result = replayed.result
     details = list(_differences(replayed))
+    if result.repair:
+        details.append(result.repair)
     if result.why_not:
         details += result.why_not.lines()
     if result.lifted:
@@ -94,6 +97,12 @@ def _lacks_mistake(replayed: FinishedReplay) -> bool:
     return reading is not None and reading.escapes
 
 
+def _passes_if_fixed(replayed: FinishedReplay) -> bool:
+    finding = replayed.result.finding
+    is_assumed = finding is not None and finding.evidence is FlawEvidence.ASSUMED
+    return is_assumed or _lacks_mistake(replayed)
+
+
 def _differences(replayed: FinishedReplay) -> Iterator[str]:
     """The values in which the code, or the spec, has left the trace."""
     result = replayed.result
@@ -107,6 +116,8 @@ def _differences(replayed: FinishedReplay) -> Iterator[str]:
         return
     if result.on != IMPLEMENTATION:
         yield from contrast(result.differences, "the trace", "the spec")
+        return
+    if result.outcome is Outcome.DIVERGED_ON_SPEC:  # The code has not run.
         return
     is_neither = finding is not None and finding.evidence is FlawEvidence.NEITHER
     if is_neither and result.differences:
@@ -145,7 +156,7 @@ def _about_trace(replayed: FinishedReplay) -> Iterator[str]:
     yield f"the trace has {counted(len(loaded.trace.labels), 'step')} of {about}{claim}"
     finding = replayed.result.finding
     differs_later = finding is not None and finding.later is not None
-    if replayed.reading and meta.property and not (_lacks_mistake(replayed) or differs_later):
+    if replayed.reading and meta.property and not (_passes_if_fixed(replayed) or differs_later):
         yield replayed.ending
 
 
@@ -153,9 +164,13 @@ def _advice(replayed: FinishedReplay) -> Iterator[Line]:
     result = replayed.result
     if result.outcome is not result.expected and result.expected is not Outcome.REPRODUCED:
         yield f"the trace expects: {result.expected.words}"
-    elif result.outcome is Outcome.DIVERGED_ON_SPEC and result.outcome is not result.expected:
+    elif is_repaired(replayed.loaded.trace, result):
+        yield "if you have repaired the spec, keep the trace: --fixed tests code for its mistake"
+    elif (
+        result.on == SPEC and result.outcome is Outcome.DIVERGED_ON_SPEC and not result.as_expected
+    ):
         yield "if you have changed the spec since this trace was saved, delete the trace"
-    elif _lacks_mistake(replayed) and replayed.status is Status.VIOLATED:
+    elif replayed.status is Status.VIOLATED and _passes_if_fixed(replayed):
         yield "exit status 1, because replay expects the mistake; with --fixed, this outcome passes"
     if replayed.against is None and (names := " or ".join(replayed.loaded.model.adapters)):
         advice = f"only the spec has run; to run the code too, add --against {names}"
@@ -171,7 +186,8 @@ def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:
         return
     if why:
         told = f"the violation of {trace.meta.property}, and the steps in the trace"
-    elif replayed.result.on == IMPLEMENTATION:  # so the spec agrees with the trace
+    elif replayed.result.on == IMPLEMENTATION and not replayed.result.repair:
+        # The spec agrees with the trace.
         told = steps_heading(trace)
     else:
         told = "the steps in the trace"

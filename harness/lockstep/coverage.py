@@ -14,6 +14,7 @@ from ...support.omissions import Omission, OmissionKind
 from ...traces.differences import (
     FieldDiff,
     differences,
+    first_text,
     is_same,
     state_differences,
     tla_differences,
@@ -21,6 +22,7 @@ from ...traces.differences import (
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
 from ..coroutines.background import by_function
+from .result_record import ResultRecord
 
 _NOTHING = frozenset[str]()
 
@@ -49,6 +51,8 @@ class ComparedVariableCounts:
     """The actions whose work was done only some time after they had answered."""
     can_tear: bool = False
     """True if a session reports the crashes between its effects."""
+    results: ResultRecord = field(default_factory=ResultRecord)
+    """The results of steps, unless a wrong one ends the run."""
 
     @property
     def idle(self) -> bool:
@@ -113,6 +117,7 @@ class ComparedVariableCounts:
         self.halfway += other.halfway
         self.pending |= other.pending
         self.early |= other.early
+        self.results.add(other.results)
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]
@@ -121,6 +126,21 @@ class ComparedVariableCounts:
 def pending_work(pending: Collection[str]) -> list[Omission]:
     """The doubt about tasks, timers and threads that were unfinished, if there are any."""
     return [OmissionKind.PENDING_WORK.listing(by_function(pending))] if pending else []
+
+
+def misplaced_text(expected: Named, shown: Named, texts: Collection[str]) -> str:
+    """Name a string that stands in for a node, outside the variables that may hold `texts`.
+
+    The two look alike in a diff.
+    """
+    for variable, value in shown.items():
+        text = None if variable in texts else first_text(value)
+        if text is not None and first_text(expected[variable]) is None:
+            return (
+                f"project gives the text {text!r} in {variable}, not a value of the spec: nodes "
+                "come with the steps and with begin(initial), an enumeration has its members"
+            )
+    return ""
 
 
 def shows_anything(value: Value) -> bool:

@@ -23,7 +23,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.plurals import counted
 from ...support.stalls import OVERTIME, abandon_thread, charged_time, ending_within
-from ...traces.differences import FieldDiff, first_text, state_differences
+from ...traces.differences import FieldDiff, state_differences
 from ...traces.formatting import show, step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Setting, Trace
@@ -52,9 +52,10 @@ from ..coroutines.background import BackgroundTasks, listed
 from ..servers import leases
 from ..servers.contract import Unschedulable
 from ..user_errors import UnhandledTaskError, error_line, raised_by_code
-from .coverage import ComparedVariableCounts
+from .coverage import ComparedVariableCounts, misplaced_text
 from .external import ExternalAdapter
-from .results import SpecResults
+from .result_record import wrong_result_reason
+from .results import ResultTrail, SpecResults
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
@@ -252,8 +253,7 @@ class SessionRun:
     are the variables that may hold strings. `background` has the session's tasks, timers and
     threads; `has_raised` is set once one of them or the code has raised, which may be as late as
     `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
-    With `results`, such a session must also return from each step what the spec's action does.
-    So must an `ExternalAdapter`, which gets the `semantics` of the spec.
+    The `trail` compares what steps return with `results`. An `ExternalAdapter` gets `semantics`.
     """
 
     def __init__(
@@ -271,7 +271,7 @@ class SessionRun:
         self._results = results
         self._semantics = semantics
         self._returned: object = None
-        self._snapshots: list[Any] = []
+        self.trail: ResultTrail | None = None
         self._texts = texts
         self._processes = processes
         self._scheduled: ScheduledSession | None = None
@@ -328,7 +328,8 @@ class SessionRun:
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
-        self._snapshots = self._results.start(initial) if self._results else []
+        if results := self._results:
+            self.trail = ResultTrail(results, parameters, results.start(initial), initial)
         return self._compare(initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
@@ -346,15 +347,18 @@ class SessionRun:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
         shown = self._compare(after, self.effects)
-        if self._results is not None:
-            result = self._returned if self._scheduled is None else self._scheduled.result
-            self._snapshots, found = self._results.step(self._snapshots, label, after, result)
-            if found:
-                reason = f"it returns {show(result)}, which the spec's action does not"
-                parts = ReasonParts(reason, only_states=True)
-                raise ReplayStopped(Outcome.STATE_MISMATCH, parts, found)
+        if self.trail is not None:
+            self.trail = self.trail.after(label, after, self.result, self.compared.results)
+            if self.trail.results.are_binding:
+                self.require_result()
         self.compared.note_step(label, before, after, shown)
         return shown
+
+    def require_result(self) -> None:
+        """Raise ReplayStopped if the last step has not returned what the spec's action does."""
+        if self.trail is not None and self.trail.differences:
+            parts = ReasonParts(wrong_result_reason(show(self.result)), only_states=True)
+            raise ReplayStopped(Outcome.STATE_MISMATCH, parts, self.trail.differences)
 
     def take(self, label: Label, before: Named, after: Named) -> None:
         """Take a step without comparing the resulting state."""
@@ -492,8 +496,8 @@ class SessionRun:
 
     @property
     def result(self) -> object:
-        """The value that the last `apply` has returned, if the session is scheduled."""
-        return None if self._scheduled is None else self._scheduled.result
+        """The value that the last `apply` has returned."""
+        return self._returned if self._scheduled is None else self._scheduled.result
 
     def running(self) -> tuple[RunningTimer, ...]:
         """The timers that are running, if the session lists them."""
@@ -538,6 +542,7 @@ class SessionRun:
             compared=self.compared,
             texts=self._texts,
         )
+        copied.trail = self.trail
         copied.background.enter()
         copied._hold(self._call("fork", session.fork))
         return copied
@@ -682,8 +687,8 @@ class SessionRun:
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises ReplayStopped on a difference or on extra effects."""
         found = self.compared.differences(expected, shown)
-        if found:
-            _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
+        if found and (reason := misplaced_text(expected, shown, self._texts)):
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         if effects:
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
@@ -761,18 +766,6 @@ def is_passive(ir: SpecIR) -> bool:
 def with_strings(ir: SpecIR) -> frozenset[str]:
     """The variables that may hold strings."""
     return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
-
-
-def _refuse_text(expected: Named, shown: Named) -> None:
-    """Raise ReplayStopped if a string stands in for a node: the two look alike in a diff."""
-    for variable, value in shown.items():
-        text = first_text(value)
-        if text is not None and first_text(expected[variable]) is None:
-            reason = (
-                f"project gives the text {text!r} in {variable}, not a value of the spec: nodes "
-                "come with the steps and with begin(initial), an enumeration has its members"
-            )
-            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
 
 
 def _serve(calls: _Calls, waiter: AsyncCaller) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from ...language.ir.nodes import Kind
@@ -13,6 +14,12 @@ from ...traces.differences import FieldDiff, state_differences
 from ...traces.formatting import show
 from ...traces.partial_states import Named
 from ..adapter import TornStep
+
+NETWORK_NAME = re.compile(
+    r"(.*_)?(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
+    re.IGNORECASE,
+)
+"""The usual names of a variable that holds messages."""
 
 
 def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:

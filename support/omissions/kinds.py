@@ -332,6 +332,31 @@ class OmissionKind(BaseKind):
         "flaws that act in this trace only after another, and were not tested: {}",
         "run `quorate conform`",
     )
+    REPEATED_MISTAKE = (
+        _DOUBT,
+        "THE CODE STILL HAS A MISTAKE THAT THE DESIGN HAS REPAIRED, which breaks {}",
+        "repair the code; if its callers never take that step, list it in the adapter's `trusted`",
+    )
+    UNCLEARED_TRACE = (
+        _DOUBT,
+        "the code is not cleared of a saved counterexample to {}",
+        "replay the trace, and repair the code or its adapter",
+    )
+    UNUSABLE_TRACE = (
+        _LIMIT,
+        "saved counterexamples that no longer fit the spec: {}",
+        "run `quorate replay` on them for the reason",
+    )
+    WRONG_RESULT = (
+        _DOUBT,
+        "THE CODE RETURNS A WRONG RESULT from {}",
+        "repair the code; if `apply` returns that by accident, return the real result or `IGNORE`",
+    )
+    UNCOMPARED_RESULT = (
+        _DOUBT,
+        "results that were not compared, since `apply` never returns them: {}",
+        "return the code's result from `apply`, or `IGNORE` if the code has none",
+    )
     HIDDEN_PROGRESS = _DOUBT, "progress in what the adapter hides would be missed: {}", _PROJECT
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
     PENDING_WORK = (

@@ -331,6 +331,7 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
         command=text_at(meta, "command", where),
         note=text_at(meta, "note", where),
         explored=_explored(meta, where),
+        needs_result=meta.get("needsResult") is True,
         processes=decode_processes(meta.get("processes", {}), f"{where}, processes"),
     )
     try:

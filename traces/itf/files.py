@@ -85,6 +85,8 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
     item = encode_header(meta)
     if meta.explored is not None:
         item["explored"] = meta.explored
+    if meta.needs_result:
+        item["needsResult"] = True
     if meta.processes:
         item["processes"] = encode_processes(meta.processes)
     if meta.trap is not None:

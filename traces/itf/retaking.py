@@ -35,12 +35,18 @@ def needs_retaking(document: ItfDocument, instance: Instance) -> bool:
     return bool(instance.processes) and {*document.variables} != {*_names(instance)}
 
 
-def retaken(document: ItfDocument, instance: Instance) -> Trace:
+def lacks_variables(document: ItfDocument, instance: Instance) -> bool:
+    """True if the spec has the variables of a document, and further ones."""
+    return {*document.variables} < {*_names(instance)}
+
+
+def retaken(document: ItfDocument, instance: Instance, *, completes: bool = False) -> Trace:
     """The run of an instance that a document stands for. Raises TraceError.
 
     From a step that the spec does not have, the states are the stored ones, and a replay diverges.
+    If it `completes` the states, the variables that they lack get the values of the spec's steps.
     """
-    return _Retaking(document, instance).trace()
+    return _Retaking(document, instance, completes).trace()
 
 
 def _names(instance: Instance) -> tuple[str, ...]:
@@ -48,7 +54,7 @@ def _names(instance: Instance) -> tuple[str, ...]:
 
 
 class _Retaking:
-    def __init__(self, document: ItfDocument, instance: Instance) -> None:
+    def __init__(self, document: ItfDocument, instance: Instance, completes: bool) -> None:
         self._document, self._ir = document, instance.ir
         self._semantics, self._codec = instance.evaluator(), ValueCodec(instance.universe)
         self._has_lost_types = not (instance.compiled or is_untyped(document))
@@ -58,6 +64,8 @@ class _Retaking:
         self._locals = {name for one in tables for name in one.variables}
         self._locals |= variables_of(instance.spec or object)  # A base may have further ones.
         self._locals -= {one.variable() for one in tables}
+        if completes:
+            self._locals |= {*self._names} - {*document.variables}
         require_variables(document, self._ir, self._locals)
 
     def trace(self) -> Trace:

@@ -30,6 +30,7 @@ from .guards.result import TestedGuard, combined
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
+from .wrong_results import result_group
 
 if TYPE_CHECKING:
     from .graph import SpecGraph
@@ -368,6 +369,8 @@ class _Campaign:
         """False after a divergence. Processes that steering left undecided still run freely."""
         if self.finding or self.was_interrupted:
             return False
+        if self.options.strict and self.testers[0].compared.results.wrong():
+            return False
         outcomes = {failure.outcome for tester in self.testers for failure in tester.done.failures}
         if stage is CampaignStage.OVERLAPS and self.testers[0].instance.processes:
             outcomes.discard(Outcome.INCONCLUSIVE)
@@ -618,12 +621,34 @@ class _Campaign:
             impossible.add(CampaignStage.CRASHES)
         return OmissionKind.UNRUN_STAGE.each(x.value for x in stages if x in impossible)
 
+    def _with_results(self, result: Conformance) -> Conformance:
+        """Add the wrong results that have not ended their runs. One fails a strict project."""
+        record = self.testers[0].compared.results
+        self.omissions += record.uncompared()
+        tolerated = list(result.tolerated)
+        for wrong in record.wrong():
+            group = result_group(wrong, self.testers[0].instance)
+            if self.options.strict and not (self.finding or result.divergences):
+                self.finding = self._found_in(wrong.run.parameters, group)
+            else:
+                tolerated.append(replace(group, doubt=wrong.doubt))
+        return replace(result, tolerated=tuple(tolerated))
+
+    def _found_in(self, parameters: Mapping[str, Setting], group: DivergenceGroup) -> _Finding:
+        for tester in self.testers:
+            if tester.parameters == parameters:
+                stage = CampaignStage.LARGER if group.trace.meta.keys else self.ran[0]
+                return _Finding(stage, tester.explored, tester.instance, group)
+        assert self.family is not None
+        instance = self.family.make(parameters)
+        return _Finding(CampaignStage.LARGER, self._nearest(instance), instance, group)
+
     def _result(self) -> CampaignResult:
         """Add up what the stages have done."""
         named = [tester for tester in self.testers if tester.explored.is_named]
         failed = [tester for tester in self.testers if tester.done.failures]
         main = (failed or named or self.testers)[-1]
-        result = total([tester.result() for tester in self.testers])
+        result = self._with_results(total([tester.result() for tester in self.testers]))
         overlaps = total_overlaps(self.overlaps)
         crashes = [search.found for search in self.crash_searches]
         reasons = [*result.reasons, *self.reasons]

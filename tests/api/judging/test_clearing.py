@@ -156,10 +156,10 @@ KEEPS_DEBT = (
         ((), {"noted": 2, "booked": 2}, "flawed"),
         ((), {"booked": 2}, "flawed"),
         ((), {"booked": 2, "light": 0}, "neither"),
-        ((), {"booked": 3}, "correct"),
+        ((), {"booked": 3}, "neither"),
         ((), {"light": 0}, "correct"),
         (KEEPS_DEBT, {}, "neither"),
-        (KEEPS_DEBT, {"booked": 0}, "correct"),
+        (KEEPS_DEBT, {"booked": 0}, "neither"),
     ],
 )
 def test_code_that_looks_right_at_first_is_taken_through_the_rest(quorate, edits, book, evidence):

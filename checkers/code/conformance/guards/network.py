@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from .....harness.lockstep.torn_steps import holds_message
+from .....harness.lockstep.torn_steps import NETWORK_NAME, holds_message
 from .....language.base.kinds import Kind
 from .....language.values.core import State, Value
 from .....language.values.labels import Label
@@ -15,10 +15,6 @@ from .....traces.display.events import message_of
 from ....specs.explorer.queries.graph import StateGraph
 from .sample import SampledStep
 
-_USUAL_NAME = re.compile(
-    r"(.*_)?(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
-    re.IGNORECASE,
-)
 _NEGATION = re.compile(r"^not\b|\bnot in\b|^~|\\notin")
 
 
@@ -39,7 +35,7 @@ class Network:
         """
         ir = graph.instance.ir
         names = [variable.name for variable in ir.variables]
-        named = frozenset(at for at, name in enumerate(names) if _USUAL_NAME.fullmatch(name))
+        named = frozenset(at for at, name in enumerate(names) if NETWORK_NAME.fullmatch(name))
         has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
         kind = Kind.DELIVER if has_deliveries else Kind.INTERNAL
         start = graph.state(int(graph.initial[0]))

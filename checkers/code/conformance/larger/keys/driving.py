@@ -8,6 +8,7 @@ from copy import deepcopy
 from typing import NamedTuple
 
 from ......harness.adapter import Control
+from ......harness.lockstep.result_record import ReturningRun
 from ......harness.lockstep.session_run import (
     InlineExecutor,
     ReasonParts,
@@ -128,8 +129,21 @@ class KeyDriver:
             result = session.result
             views = list(self._views(session))
             self._keys[:] = judge.judged(self._keys, key, step.label, views, result)
+            if judge.records_result(label.action):
+                self._note_result(key, label, result)
             self.done.actions[label.action] += 1
             self._agreed.add(label.action)
+
+    def _note_result(self, key: int, label: Label, result: object) -> None:
+        nearest = min(self._keys[key], key=lambda history: len(history.wrong_result))
+
+        def run() -> ReturningRun:
+            keys = KeyedSteps(len(self._keys), key, tuple(self.taken))
+            parameters = stored(self._instance.parameters)
+            return ReturningRun(parameters, nearest.run.states, nearest.run.labels, keys)
+
+        record = self.done.compared.results
+        record.note(label.action, result, nearest.wrong_result, len(self.taken), run)
 
     def doubts(self) -> Iterator[Omission]:
         """The walks that had no verdict, and the shared steps that some key always forbade."""

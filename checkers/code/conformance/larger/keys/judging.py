@@ -25,10 +25,14 @@ _AMBIGUOUS = 16  # the most runs that may explain the view of one key
 
 
 class KeyHistory(NamedTuple):
-    """A run of the spec that explains all that a key has shown, with its `SpecResults` state."""
+    """A run of the spec that explains all that a key has shown, with its `SpecResults` state.
+
+    `wrong_result` has the differences in the result of its last step, unless results are binding.
+    """
 
     run: SpecRun
     snapshots: Sequence[Any]
+    wrong_result: tuple[FieldDiff, ...] = ()
 
     @property
     def last(self) -> State:
@@ -71,6 +75,13 @@ class KeyJudge:
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._results = SpecResults.of(instance.reference(), adapter)
         self.steps = lru_cache(_KEPT)(self._steps)
+
+    def records_result(self, action: str) -> bool:
+        """True if a step has a result of its own, and a wrong one does not end the run."""
+        results = self._results
+        if results is None or results.are_binding or action in self.shared:
+            return False
+        return action in results.returning
 
     def starts(self) -> list[State]:
         """The initial states."""
@@ -147,12 +158,14 @@ class KeyJudge:
             after = self.named(step.target)
             differences = state_differences(after, view)
             snapshots = history.snapshots
+            wrong: tuple[FieldDiff, ...] = ()
             if self._results is not None and not differences:
                 snapshots, wrong = self._results.step(snapshots, step.label, after, result)
                 # The result of a shared step is that of all keys together, which the spec lacks.
-                differences = () if label.action in self.shared else wrong
+                wrong = () if label.action in self.shared else wrong
+                differences = wrong if self._results.are_binding else ()
             run = SpecRun((*history.run.states, step.target), (*history.run.labels, step.label))
-            yield _Fit(KeyHistory(run, snapshots), differences, has_moved=True)
+            yield _Fit(KeyHistory(run, snapshots, wrong), differences, has_moved=True)
 
 
 def _mismatch(key: int, fits: Sequence[_Fit]) -> KeyMismatch:
@@ -161,7 +174,10 @@ def _mismatch(key: int, fits: Sequence[_Fit]) -> KeyMismatch:
 
 
 def _agreeing(fits: Sequence[_Fit]) -> list[KeyHistory]:
-    histories = {fit.history.last: fit.history for fit in fits if not fit.differences}
+    agreeing = [fit.history for fit in fits if not fit.differences]
+    right = [history for history in agreeing if not history.wrong_result]
+    # A result that may be an accident rules out no state, but one right explanation is enough.
+    histories = {history.last: history for history in (*agreeing, *right)}
     if len(histories) > _AMBIGUOUS:
         raise Undecidable(f"more than {_AMBIGUOUS} states of the spec fit what a key shows")
     return list(histories.values())

@@ -11,7 +11,7 @@ from operator import eq
 
 from ......harness.adapter import Adapter, Control, KeyedAdapter
 from ......harness.coroutines import strict_awaiting
-from ......harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult
+from ......harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult, omitting
 from ......language.instance import Instance
 from ......language.values.core import State
 from ......language.values.labels import Label
@@ -188,7 +188,12 @@ class KeyTester:
 
 
 def replayed(
-    trace: Trace, instance: Instance, adapter: Adapter, flaws: tuple[str, ...]
+    trace: Trace,
+    instance: Instance,
+    adapter: Adapter,
+    flaws: tuple[str, ...],
+    *,
+    strict: bool = False,
 ) -> ReplayResult:
     """Replay a trace with several keys on code. Steps are counted over all keys."""
     keys = trace.meta.keys
@@ -212,6 +217,14 @@ def replayed(
         first = drive.failure.divergence
         ended = replace(ended, outcome=first.outcome, differences=first.differences)
         return replace(ended, reason=first.reason)
+    record = drive.done.compared.results
+    if trace.meta.needs_result:
+        record.answered.add(keys.steps[-1][1].action)
+    for wrong in record.wrong():
+        if strict or (trace.meta.needs_result and wrong.label.action == keys.steps[-1][1].action):
+            ended = replace(ended, step=wrong.length, label=wrong.label, reason=wrong.reason)
+            return replace(ended, outcome=Outcome.STATE_MISMATCH, differences=wrong.differences)
+    ended = omitting(ended, list(record.doubts()))
     if ended.steps < len(keys.steps):
         left_out = "some steps were not possible in the states that the keys had reached"
         reason = next(iter(drive.dropped), left_out)

@@ -1,0 +1,34 @@
+"""Turns the wrong results that a campaign has recorded into divergences."""
+
+from __future__ import annotations
+
+from ....harness.lockstep.result_record import WrongResult
+from ....harness.lockstep.session_run import ReasonParts
+from ....language.instance import Instance
+from ....traces.trace import Outcome, Trace, TraceMeta
+from .result import Divergence, DivergenceGroup
+
+
+def result_group(wrong: WrongResult, instance: Instance) -> DivergenceGroup:
+    """The divergence of a wrong result. `instance` is the spec in any size."""
+    run = wrong.run
+    meta = TraceMeta(
+        model=instance.name,
+        parameters=run.parameters,
+        flaws=instance.flaws,
+        engine="conform",
+        processes=instance.processes,
+        note=wrong.reason,
+        keys=run.keys,
+        needs_result=True,
+    )
+    first = Divergence(
+        state=run.states[-2],
+        label=wrong.label,
+        outcome=Outcome.STATE_MISMATCH,
+        reason=wrong.reason,
+        differences=wrong.differences,
+        reason_parts=ReasonParts(wrong.reason, only_states=True),
+    )
+    names = tuple(variable.name for variable in instance.ir.variables)
+    return DivergenceGroup(first, 1, Trace(names, run.states, run.labels, meta))

@@ -1,0 +1,343 @@
+"""Takes code through all of a counterexample in the correct design, and looks for its mistake.
+
+Code may look right where a flaw first acts, and have it all the same: a crash undoes a write that
+it has read back, or a result comes from a cache that the adapter does not show. Unlike a replay,
+this run goes on after a difference, so that an unrelated one hides nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from copy import deepcopy
+from dataclasses import dataclass, field
+from functools import cached_property, partial
+from typing import Any
+
+from ..language.instance import Instance
+from ..language.observable import observable
+from ..language.retries import with_capacity
+from ..language.semantics import ObservableSemantics
+from ..language.values.core import State, Value
+from ..language.values.labels import Label, Trap
+from ..support.omissions import Omission, OmissionKind
+from ..traces.claims.verification import variables_read
+from ..traces.differences import FieldDiff, state_differences
+from ..traces.formatting import show, step_text
+from ..traces.partial_states import Named
+from ..traces.trace import Outcome, Trace
+from .adapter import AnyAdapter
+from .coroutines import strict_awaiting
+from .designs import is_cut, state_like
+from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
+from .lockstep.derived import ShownStep
+from .lockstep.external import semantics_for
+from .lockstep.line_tracing import Mismatch, mismatches
+from .lockstep.result_record import wrong_result_doubt
+from .lockstep.results import SpecResults, result_differences
+from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun, threaded_run
+
+_MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
+_STEP_LIMIT = 10.0  # seconds for a call of the session
+_MOST_OPTIONS = 50  # of a `choose`, that the code may refuse before it takes one
+_UNSEEN = Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR
+
+_Option = tuple[Label, State]
+
+
+@dataclass
+class WholeTraceResult:
+    """The `finding` that keeps the code from being cleared, if there is one.
+
+    With `is_told_by_result`, the code has returned the correct design's result where the flawed
+    design has another, and its results count. `unrelated` are the steps at which it began to differ
+    in ways that cannot hide the mistake.
+    """
+
+    finding: FlawFinding | None = None
+    is_told_by_result: bool = False
+    unrelated: list[int] = field(default_factory=list)
+    doubts: list[Omission] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class WholeTraceTest:
+    """A `trace` of the `flawed` design, and the `correct` one that the code is to follow.
+
+    Steps that the correct design refuses are left out, unless the code `must_refuse` them: that
+    gets the step's number and the correct design's state. With `strict`, all results count.
+    """
+
+    trace: Trace
+    flawed: Instance
+    correct: Instance
+    adapter: AnyAdapter
+    switches: tuple[str, ...]
+    must_refuse: Callable[[int, State], bool]
+    strict: bool = False
+
+    def run(self) -> WholeTraceResult:
+        """Take the code through the trace, in a new session."""
+        return with_capacity(self.correct, self._in_new_session)
+
+    def _in_new_session(self) -> WholeTraceResult:
+        semantics = semantics_for(self.adapter, self.correct.reference())
+        session = threaded_run(self.adapter, self.trace, self.correct.ir, _STEP_LIMIT, semantics)
+        with strict_awaiting(self.adapter), closing(session.calls):
+            try:
+                return _Walk(self, session).walked()
+            finally:
+                session.close()
+
+
+class _End(Exception):
+    """The walk ends here. Without a finding, nothing further can be asked of the code."""
+
+    def __init__(self, finding: FlawFinding | None = None) -> None:
+        self.finding = finding
+
+
+class _Walk:
+    """One session on its way. `_state` is the correct design's, and `_wrong` the code's errors."""
+
+    def __init__(self, test: WholeTraceTest, session: SessionRun) -> None:
+        self._test = test
+        self._trace = test.trace
+        self._session = session
+        self._semantics = test.correct.evaluator()
+        self._results = SpecResults.of(test.correct.reference(), test.adapter)
+        self._claimed = variables_read(test.trace.meta.property, test.correct.ir)
+        self._found = WholeTraceResult()
+        self._step = 0
+        self._state: State = ()
+        self._snapshots: Sequence[Any] = ()
+        self._history: list[ShownStep] = []
+        self._wrong = frozenset[Mismatch]()
+        self._answered: set[str] = set()
+
+    def walked(self) -> WholeTraceResult:
+        try:
+            self._start()
+            for step, label in enumerate(self._trace.labels, start=1):
+                self._step = step
+                if options := self._options(label):
+                    self._take(options)
+                else:
+                    self._offer(label)
+        except _End as end:
+            self._found.finding = end.finding
+        except ReplayStopped as stopped:
+            self._found.finding = self._broken_off(stopped)
+        return self._found
+
+    def _named(self, state: State) -> Named:
+        return dict(zip(self._trace.variables, state, strict=True))
+
+    def _distance(self, state: State, other: Named) -> int:
+        return len(state_differences(self._named(state), other))
+
+    def _shown(self) -> Named:
+        return deepcopy(dict(self._session.project()))
+
+    # -- steps -------------------------------------------------------------------------------------
+
+    def _start(self) -> None:
+        starts = [x for x in self._semantics.initial_states() if not isinstance(x, Trap)]
+        starts.sort(key=lambda state: self._distance(state, self._trace.named(0)))
+        try:
+            parameters = self._trace.meta.parameters
+            self._session.start(parameters, self._test.switches, self._named(starts[0]))
+        except ReplayStopped as stopped:
+            if stopped.outcome is not Outcome.STATE_MISMATCH:
+                raise
+        shown = self._shown()
+        self._state = min(starts, key=lambda state: self._distance(state, shown))
+        self._wrong = mismatches(self._named(self._state), shown)
+        self._history.append(ShownStep(None, shown))
+        if self._results is not None:
+            self._snapshots = self._results.start(self._named(self._state))
+
+    def _options(self, label: Label) -> list[_Option]:
+        """The correct design's ways to take a step, those nearest to the trace first."""
+        wanted = self._trace.named(self._step)
+        taken = self._semantics.taken(self._state, label)
+        options = [(x.label, x.target) for x in taken if not isinstance(x.target, Trap)]
+
+        def rank(option: _Option) -> tuple[bool, bool, int]:
+            distance = self._distance(option[1], wanted)
+            return distance > 0, not option[0].is_told_as(label), distance
+
+        return sorted(options, key=rank)
+
+    def _take(self, options: Sequence[_Option]) -> None:
+        """Take a step that the correct design has. The code may make any of its choices."""
+        offered = options[:_MOST_OPTIONS]
+        effects = ""
+        for option in offered:
+            try:
+                self._session.step(option[0], self._named(self._state), self._named(option[1]))
+            except ReplayStopped as stopped:
+                if stopped.outcome is Outcome.STEP_REFUSED and option is not offered[-1]:
+                    continue
+                if stopped.outcome is Outcome.UNEXPECTED_EFFECT:
+                    effects = stopped.reason
+                elif stopped.outcome is not Outcome.STATE_MISMATCH:
+                    raise
+            break
+        shown = self._shown()
+        label, target = min([option, *options], key=lambda other: self._distance(other[1], shown))
+        self._judge_state(target, shown)
+        if effects:  # Nothing says which design they belong to.
+            raise self._not_cleared(effects, shown)
+        self._judge_result(label, target, shown)
+        self._state = target
+        self._history.append(ShownStep(label, shown))
+
+    def _offer(self, label: Label) -> None:
+        """Pass a step that the correct design refuses. If the flaw allows it, the code gets it."""
+        if self._trace.move(self._step) is not None:  # Its process cannot go on without it.
+            raise _End
+        if is_cut(self._state, label, self._semantics):
+            return
+        if not self._test.must_refuse(self._step, self._state):
+            return
+        here = self._named(self._state)
+        try:
+            self._session.take(label, here, here)
+        except ReplayStopped as stopped:
+            if stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED:
+                raise _End from None  # The spec has no state for the code to be in.
+        shown = self._shown()
+        others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
+        ends = [x.target for x in others if x.label.kind is label.kind]
+        states = [self._state, *(end for end in ends if not isinstance(end, Trap))]
+        target = min(states, key=lambda state: self._distance(state, shown))
+        self._judge_state(target, shown)
+        if target != self._state:  # Another action has taken that timer or message.
+            raise _End
+        if effects := self._session.effects():
+            told = f"the spec does not allow that step; it did: {', '.join(effects)}"
+            raise self._not_cleared(told, shown)
+        self._history.append(ShownStep(None, shown))
+
+    def _broken_off(self, stopped: ReplayStopped) -> FlawFinding:
+        """The finding for code that cannot be taken to the end."""
+        told = f"the correct design's run cannot be finished{self._place}: {stopped.reason}"
+        if stopped.outcome in _UNSEEN:
+            return FlawFinding(FlawEvidence.NOT_SHOWN, told)
+        if not self._history:
+            return FlawFinding(FlawEvidence.NEITHER, told)
+        what = "refuses" if stopped.outcome is Outcome.STEP_REFUSED else "fails in"
+        detail = f"it {what} a step that the correct design takes ({stopped.reason})"
+        return FlawFinding(FlawEvidence.NEITHER, detail, self._later(self._history[-1].shown))
+
+    # -- judging -----------------------------------------------------------------------------------
+
+    def _judge_state(self, target: State, shown: Named) -> None:
+        """End the walk unless all errors in the code's state are unrelated to the mistake."""
+        correct = self._named(target)
+        flawed = self._trace.named(self._step)
+        before = self._history[-1].shown
+        wrong = mismatches(correct, shown)
+        new = wrong - self._wrong
+        self._wrong = wrong
+        if not wrong:
+            return
+        differences = state_differences(correct, shown)
+        if as_flawed := frozenset(only(wrong, mismatches(flawed, shown))):
+            # A value that the code has merely kept may be the flawed design's by chance, as after
+            # a dropped message. And the code of a process that misses a state runs on.
+            is_kept = as_flawed <= mismatches(correct, before)
+            if is_kept or not new <= as_flawed or self._trace.move(self._step) is not None:
+                raise self._not_cleared(_MAY_BE_FLAWED, shown, differences)
+            raise self._relapse(shown, differences)
+        contested = [mismatch.field for mismatch in mismatches(correct, flawed)]
+        if any(_overlap(mismatch.field, place) for mismatch in wrong for place in contested):
+            told = "it has the value of neither design where the two differ"
+        elif any(mismatch.variable in self._claimed for mismatch in wrong):
+            told = f"it has a wrong value in what {self._trace.meta.property} reads"
+        elif new and shown == before:
+            told = "it ignores a step that the correct design takes"
+        else:
+            self._found.unrelated += [self._step] if new else []
+            return
+        raise self._not_cleared(told, shown, differences)
+
+    def _judge_result(self, label: Label, target: State, shown: Named) -> None:
+        """End the walk if a step's result is the flawed design's, or could hide that one."""
+        results = self._results
+        if results is None:
+            return
+        result = self._session.result
+        answer = partial(results.step, self._snapshots, label, self._named(target))
+        self._snapshots, differences = answer(result)
+        if label.action not in results.returning:
+            return
+        if result is not None:
+            self._answered.add(label.action)
+        elif not (results.are_binding or label.action in self._answered):
+            if differences:
+                self._found.doubts.append(OmissionKind.UNCOMPARED_RESULT.of(label.action))
+            return
+        counts = results.are_binding or self._test.strict
+        flawed = self._flawed_results()
+        is_contested = not flawed or any(answer(value)[1] for value in flawed)
+        is_as_flawed = any(not result_differences(value, result) for value in flawed)
+        if not differences:
+            self._found.is_told_by_result |= counts and bool(flawed) and not is_as_flawed
+        elif is_as_flawed:
+            raise self._relapse(shown, differences, may_be_accident=not counts)
+        elif counts and is_contested:
+            told = "it returns the result of neither design where the two differ"
+            raise self._not_cleared(told, shown, differences)
+        else:
+            self._found.doubts.append(wrong_result_doubt(label, show(result)))
+
+    def _flawed_results(self) -> list[Value]:
+        """The flawed design's results for the trace's own step; none if they are not known."""
+        semantics = self._flawed_semantics
+        state = state_like(semantics, self._trace.states[self._step - 1])
+        label = self._trace.labels[self._step - 1]
+        ends = semantics.outcomes(state, label) if state is not None else ()
+        ends = [end for end in ends if not isinstance(end.target, Trap)]
+        same = [end for end in ends if end.target == tuple(self._trace.states[self._step])]
+        return [end.result for end in same or ends]
+
+    @cached_property
+    def _flawed_semantics(self) -> ObservableSemantics:
+        return observable(self._test.flawed)
+
+    @property
+    def _place(self) -> str:
+        label = self._trace.labels[self._step - 1] if self._step else None
+        return f" at step {self._step}, {step_text(label)}" if label else ""
+
+    def _later(self, shown: Named, differences: tuple[FieldDiff, ...] = ()) -> LaterDivergence:
+        label = self._trace.labels[self._step - 1]
+        return LaterDivergence(self._step, label, shown, differences, tuple(self._history))
+
+    def _not_cleared(
+        self, detail: str, shown: Named, differences: tuple[FieldDiff, ...] = ()
+    ) -> _End:
+        return _End(FlawFinding(FlawEvidence.NEITHER, detail, self._later(shown, differences)))
+
+    def _relapse(
+        self, shown: Named, differences: tuple[FieldDiff, ...], *, may_be_accident: bool = False
+    ) -> _End:
+        detail = f"it looks right at first, but it does what the flawed design does{self._place}"
+        later = self._later(shown, differences)
+        return _End(FlawFinding(FlawEvidence.FLAWED, detail, later, may_be_accident))
+
+
+def only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mismatch]:
+    """The mismatches with one state at places where there is none with the other."""
+    for mismatch in these - those:
+        places = (other.field for other in those if not (other.is_element and mismatch.is_element))
+        if not any(_overlap(mismatch.field, place) for place in places):
+            yield mismatch
+
+
+def _overlap(place: str, other: str) -> bool:
+    """True if two fields are the same, or one is a part of the other."""
+    shorter, longer = sorted((place, other), key=len)
+    return longer == shorter or longer.startswith((f"{shorter}[", f"{shorter}."))

@@ -1,0 +1,226 @@
+"""A saved counterexample still tests the code after the design has been repaired."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from quorate.cli.testing import UnexpectedResult, replayed
+from quorate.tests.cli.specs import edited, write
+from quorate.tests.depth import by_depth, when_deep
+
+JOURNAL = """
+from quorate.language import Spec, action, deliver, invariant, request, require, timeout
+
+
+class Journal(Spec):
+    written: bool = False
+    local: bool = False
+    shipped: bool = False
+
+    @request
+    def write(self) -> None:
+        require(not self.written)
+        self.written = True
+        self.local = True
+
+    @action
+    def ship(self) -> None:
+        require(self.local)
+        self.shipped = True
+
+    @timeout
+    def trim(self) -> None:
+        require(self.local)
+        self.local = False
+
+    @invariant
+    def nothing_lost(self) -> bool:
+        return self.local or self.shipped or not self.written
+"""
+TRIM = "        self.local = False\n"
+GUARD = TRIM, f"        require(self.shipped)\n{TRIM}"
+EFFECT = TRIM, "        self.local = not self.shipped\n"
+VARIABLE = (
+    ("    shipped: bool = False\n", "    shipped: bool = False\n    acked: bool = False\n"),
+    ("self.shipped = True", "self.shipped = self.acked = True"),
+    (TRIM, f"        require(self.acked)\n{TRIM}"),
+)
+UNCOMPILED = "self.written = True", "self.written = eval('True')"
+MODULE = r"""---- MODULE Journal ----
+VARIABLES written, local, shipped
+Init == written = FALSE /\ local = FALSE /\ shipped = FALSE
+write == ~written /\ written' = TRUE /\ local' = TRUE /\ UNCHANGED shipped
+ship == local /\ shipped' = TRUE /\ UNCHANGED <<written, local>>
+trim == local /\ local' = FALSE /\ UNCHANGED <<written, shipped>>
+Next == write \/ ship \/ trim
+nothing_lost == local \/ shipped \/ ~written
+====
+"""
+CFG = "INIT Init\nNEXT Next\nINVARIANT nothing_lost\nCHECK_DEADLOCK FALSE\n"
+SERVER = """
+from quorate.harness import Control, StepRefused
+
+def refuse(): raise StepRefused("not shipped")
+
+class Adapter:
+    control = Control.IN_PROCESS
+    trusted = {trusted!r}
+    written = local = shipped = False
+    def start(self, parameters, flaws): return Adapter()
+    def apply(self, label, before, after):
+        if label.action == "write":
+            self.written = self.local = True
+        elif label.action == "ship":
+            self.shipped = True
+        else:
+            self.local = {trim}
+    def project(self): return {{name: getattr(self, name) for name in {shown!r}}}
+    def close(self): pass
+"""
+MANIFEST = """
+[model]
+name = "journal"
+spec = "{}"
+title = "A journal"
+
+[[instances]]
+name = "small"
+parameters = {{}}
+
+[[implementations]]
+name = "server"
+adapter = "server:Adapter"
+"""
+LOSES = "False"
+IGNORES = "not self.shipped"
+REFUSES = "False if self.shipped else refuse()"
+
+
+def server(trim, *, shown=("written", "local", "shipped"), trusted=()):
+    write(Path(), "server.py", SERVER.format(trim=trim, shown=shown, trusted=trusted))
+
+
+def saved(quorate, *repair, spec=JOURNAL) -> Path:
+    """The counterexample of a design, which is then repaired."""
+    file = "Journal.tla" if spec is MODULE else "journal.py"
+    write(Path(), file, spec)
+    write(Path(), "Journal.cfg", CFG)
+    write(Path(), "manifest.toml", MANIFEST.format(file if spec is MODULE else "journal:Journal"))
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
+    server(LOSES)
+    assert quorate("check", "journal").status == 1
+    write(Path(), file, edited(spec, *repair))
+    (trace,) = Path().rglob("*.itf.json")
+    return trace
+
+
+def replay(quorate, trace, *options):
+    ran = quorate("replay", trace, "--against", "server", *options, "--json", "-")
+    return ran.status, ran.json["traces"][0].get("evidence")
+
+
+REPAIRS = {
+    "guard": (JOURNAL, [GUARD]),
+    "effect": (JOURNAL, [EFFECT]),
+    "variable": (JOURNAL, VARIABLE),
+    "uncompiled": (edited(JOURNAL, UNCOMPILED), [GUARD]),
+    "module": (MODULE, [("trim == local", r"trim == local /\ shipped")]),
+}
+
+
+@pytest.mark.parametrize("name", REPAIRS)
+def test_the_code_is_run_although_the_spec_has_lost_the_trace(quorate, name):
+    spec, repair = REPAIRS[name]
+    trace = saved(quorate, *repair, spec=spec)
+    assert replay(quorate, trace, "--fixed") == (1, "flawed")
+    server(IGNORES)
+    assert replay(quorate, trace, "--fixed") == (0, "correct")
+    server(LOSES, shown=("written", "shipped"))
+    assert replay(quorate, trace, "--fixed") == (3, "not_shown")
+    if name != "effect":
+        server(REFUSES)
+        assert replay(quorate, trace, "--fixed") == (0, "correct")
+        server(LOSES, trusted=("trim",))
+        assert replay(quorate, trace, "--fixed") == (0, "assumed")
+
+
+@pytest.mark.parametrize(
+    ("trusted", "evidence"), [("trim: shipped", "assumed"), ("trim: local", "flawed")]
+)
+def test_one_condition_can_be_an_assumption(quorate, trusted, evidence):
+    trace = saved(quorate, GUARD)
+    server(LOSES, trusted=(trusted,))
+    assert replay(quorate, trace, "--fixed")[1] == evidence
+
+
+def test_the_trace_is_to_be_kept_and_the_fixture_agrees(quorate):
+    trace = saved(quorate, GUARD)
+    ran = quorate("replay", trace)
+    assert (ran.status, "delete" in ran.out, "keep the trace" in ran.out) == (1, False, True)
+    with pytest.raises(UnexpectedResult, match=r"(?s)has this mistake.*refuses step 2"):
+        replayed([trace], against="server", fixed=True)
+    server(IGNORES)
+    assert replayed([trace], against="server", fixed=True) == 1
+
+
+@pytest.mark.parametrize(("engine", "if_right"), [("explore", 1), ("conform", 0)])
+def test_the_trace_of_a_campaign_needs_no_option(quorate, engine, if_right):
+    trace = saved(quorate, GUARD)
+    document = json.loads(trace.read_text())
+    document["#meta"]["engine"] = engine
+    trace.write_text(json.dumps(document))
+    assert replay(quorate, trace) == (1, "flawed")
+    server(IGNORES)
+    assert replay(quorate, trace) == (if_right, "correct")
+
+
+def test_a_failing_assertion_is_repaired_by_a_guard(quorate):
+    spec = edited(JOURNAL, (TRIM, f"        assert self.shipped\n{TRIM}"))
+    trace = saved(quorate, ("assert self.shipped", "require(self.shipped)"), spec=spec)
+    assert replay(quorate, trace, "--fixed") == (1, "flawed")
+    server(REFUSES)
+    assert replay(quorate, trace, "--fixed") == (0, "correct")
+
+
+def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
+    spec = edited(
+        JOURNAL,
+        ("    shipped: bool = False\n", "    shipped: bool = False\n    asked: bool = False\n"),
+        (
+            "    @timeout\n    def trim(self) -> None:\n        require(self.local)\n",
+            (
+                "    @timeout\n    def ask(self) -> None:\n        require(self.local)\n"
+                "        self.asked = True\n\n"
+                "    @deliver\n    def trim(self) -> None:\n        require(self.asked)\n"
+            ),
+        ),
+    )
+    repair = "        self.asked = True", "        require(self.shipped)\n        self.asked = True"
+    trace = saved(quorate, repair, spec=spec)
+    server("self.local if label.action == 'ask' else open('delivered', 'w').close() or False")
+    assert replay(quorate, trace, "--fixed") == (3, "not_shown")
+    assert not Path("delivered").exists()
+
+
+@pytest.mark.parametrize("name", by_depth(["guard", "module"], [*REPAIRS]))
+@pytest.mark.parametrize(
+    ("trim", "strict", "status", "has_doubt"),
+    [(LOSES, False, 0, True), (LOSES, True, 1, False), *when_deep((IGNORES, False, 0, False))],
+)
+def test_ci_runs_the_saved_trace(quorate, name, trim, strict, status, has_doubt):
+    spec, repair = REPAIRS[name]
+    trace = saved(quorate, *repair, spec=spec)
+    server(trim)
+    with Path("pyproject.toml").open("a") as file:
+        file.write(f"strict = {str(strict).lower()}\n")
+    if name == "effect" and trim == LOSES:  # The campaign sees this step, too.
+        status = 1
+        has_doubt = False
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
+    doubts = [doubt for doubt in ran.json["doubts"] if doubt["kind"] == "repeated_mistake"]
+    assert (ran.status, bool(doubts)) == (status, has_doubt)
+    assert all(trace.name in json.dumps(doubt) for doubt in doubts)
+    assert status == 1 or len(ran.json["implementations"]) == 2
