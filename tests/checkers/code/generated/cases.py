@@ -39,7 +39,7 @@ _ATTACHMENT_WEIGHTS = (4, 1, 2, 2, 2)  # Scheduled code costs ten times as much 
 _SPLITS = Mistake.SPLIT_BY_CRASH, Mistake.SPLIT_BY_OVERLAP
 _SHADOWS = Mistake.FLAW_ON_DISK, Mistake.FLAW_IN_RESULT
 
-_subject_of = lru_cache(maxsize=1)(subject_of)
+_subject_of = lru_cache(maxsize=4)(subject_of)
 
 
 @dataclass(frozen=True)
@@ -197,7 +197,7 @@ def _relapses(subject: Subject) -> list[Mutation]:
     return found
 
 
-@lru_cache(maxsize=1)
+@lru_cache(maxsize=4)
 def _groups(subject: Subject) -> list[list[Mutation]]:
     """All other mutations, in groups that are drawn equally often."""
     design = subject.design
