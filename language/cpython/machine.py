@@ -246,14 +246,27 @@ class SpecMachine(PropertyEvaluator):
             self._run.rewind()
             self.objects.read.clear()
 
+    def steps_with(
+        self, rule: ActionRule, state: Snapshot, bindings: Iterable[Binding]
+    ) -> list[MachineStep]:
+        """The steps of an action with some arguments, whatever values its guards would give."""
+        if not self._remembers(state):
+            return [step for binding in bindings for step in self.taken(rule, state, binding)]
+        calls = tuple(self._call(rule, binding) for binding in bindings)
+        return self._recalled([rule], state, [], calls) if calls else []
+
     def _recalled(
-        self, rules: Iterable[ActionRule], state: Snapshot, cuts: list[PrunedStep]
+        self,
+        rules: Iterable[ActionRule],
+        state: Snapshot,
+        cuts: list[PrunedStep],
+        given: tuple[_Call, ...] = (),
     ) -> list[MachineStep]:
         """The steps of some actions. They run only where they read values that are new to them."""
         found = []
         recall = self._memo.get
         for rule in rules:
-            calls = self._always.get(rule) or recall(rule, state)
+            calls = given or self._always.get(rule) or recall(rule, state)
             for call in self._calls_of(rule, state) if calls is None else calls:
                 known = recall(call, state) or self._learned(call, state)
                 if known is _DISABLED:
@@ -272,16 +285,14 @@ class SpecMachine(PropertyEvaluator):
         """Find the arguments to try, and remember them."""
         self.objects.read.clear()
         every = self.arguments(rule).bindings(state)
-        calls = tuple(
-            [
-                self._calls.setdefault((rule, arguments), _Call(rule, arguments))
-                for arguments in every
-            ]
-        )
+        calls = tuple([self._call(rule, arguments) for arguments in every])
         self._memo.put(rule, state, self.objects.read.taken(), calls)
         if not self.arguments(rule).vary:
             self._always[rule] = calls
         return calls
+
+    def _call(self, rule: ActionRule, arguments: Binding) -> _Call:
+        return self._calls.setdefault((rule, arguments), _Call(rule, arguments))
 
     def _learned(self, call: _Call, state: Snapshot) -> _Recorded:
         """Run an action with some arguments, and remember what it does."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from functools import cache
 from itertools import islice
 from types import CodeType, FrameType
 from typing import NamedTuple
@@ -13,6 +14,7 @@ from ...support.omissions import SourceLine
 from ..base.diagnostics import read_source, syntax_nodes, syntax_tree
 from ..base.failures import ActionDisabled
 from ..base.source_maps import original_line
+from ..cpython.arguments import Binding
 from ..cpython.machine import SpecMachine
 from ..declare.members import DeclarationError
 from ..guards import DropRule, Guard, UnguardedStep
@@ -38,6 +40,7 @@ class UnguardedClass(ObservableClass):
         self._may_drop = may_drop
         self._analysis = ReadAnalysis(machine.program)
         self._action = ""
+        self._bindings = cache(self._bindings_of)
         self._conjuncts: dict[tuple[str, CodeType, int], list[_Conjunct]] = {}
 
     def unguarded_steps(
@@ -53,13 +56,14 @@ class UnguardedClass(ObservableClass):
                 steps = machine.steps(snapshot, [rule])
             except DeclarationError:  # Without its guards, a parameter has too many values.
                 steps = []
-            arguments = machine.arguments(rule)
-            tried = {step.label.parameters for step in steps}
-            for label in known if arguments.vary else ():
-                if label.parameters not in tried:
-                    for binding in arguments.binding_of([value for _, value in label.parameters]):
-                        steps += machine.taken(rule, snapshot, binding)
+            if known and machine.arguments(rule).vary:
+                bindings = (row for label in known for row in self._bindings(label))
+                steps = list(dict.fromkeys(steps + machine.steps_with(rule, snapshot, bindings)))
             return list(map(self._step, steps))
+
+    def _bindings_of(self, label: Label) -> list[Binding]:
+        arguments = self.machine.arguments(self._rules[label.action])
+        return arguments.binding_of([value for _, value in label.parameters])
 
     def _step(self, step: MachineStep) -> UnguardedStep:
         """Take the dropped guards out of a step's choices, among which the machine keeps them."""

@@ -115,6 +115,7 @@ class UnguardedGraph:
         self._edges: dict[int, list[Edge]] = {}
         self._false: dict[tuple[int, ...], list[str]] = {}
         self._depth: dict[int, int] = {}
+        self._sent: dict[tuple[object, ...], list[Label]] = {}
         self._known = _labels_by_action(explored)
 
     def explore_design(self, most: int) -> None:
@@ -182,15 +183,22 @@ class UnguardedGraph:
         except Trapped:
             return
         for action in semantics.actions:
-            sent = (
-                label for label in self._known.get(action, ()) if not lacks_message(label, state)
-            )
-            steps = semantics.unguarded_steps(action, state, list(islice(sent, _KNOWN_LABELS)))
+            steps = semantics.unguarded_steps(action, state, self._known_in(state, action))
             enabled = {step.label.parameters for step in steps if not step.dropped}
             for step in steps:
                 is_enabled = step.label.parameters in enabled
                 if not (step.dropped and (is_enabled or lacks_message(step.label, state))):
                     yield step
+
+    def _known_in(self, state: State, action: str) -> list[Label]:
+        """Some labels of an action, but none with a message that is not on its way in a state."""
+        network = self.rule.network
+        key = action, *(state[at] for at in network.carriers.get(action, ()))
+        if key not in self._sent:
+            labels = self._known.get(action, ())
+            sent = (label for label in labels if not network.lacks_message(label, state))
+            self._sent[key] = list(islice(sent, _KNOWN_LABELS))
+        return self._sent[key]
 
     def _edge(self, source: int, step: UnguardedStep) -> Edge:
         if isinstance(step.target, Trap):

@@ -29,6 +29,7 @@ from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from .....traces.formatting import step_text
 from ....specs.explorer.queries.graph import StateGraph
+from ...stages import CampaignCounts
 from ..engine import ConformanceOptions
 from ..result import DivergenceGroup
 from ..timeouts import StopReason, run_with_timeouts
@@ -38,10 +39,11 @@ from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
 from .result import GuardVerdict, TestedGuard
 from .rule import GuardRule
 
-_STATES = 5000
-"""The most states of the design, and of each search outside it. Those for need share as many."""
-_LEAST_STATES = 250  # of the search for the need of one guard
-_UNNEEDED_STEPS = 1500  # for guards that no claim needs alone
+_STEPS_PER_STATE = 8
+"""The steps of the budget that pay for one state outside the design: in each search for harm, and
+in the searches for need together."""
+_LEAST_STATES = 200  # of any search
+_UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
 
@@ -94,6 +96,7 @@ class _GuardTester:
         self._adapter = adapter
         self._options = options
         self._done = done
+        self._states = max(done.most // _STEPS_PER_STATE, _LEAST_STATES)
         self._needed: dict[Guard, Counterexample] = {}
         self._unneeded: set[Guard] = set()
         self._missing: dict[Guard, str] = {}
@@ -124,7 +127,7 @@ class _GuardTester:
 
     def _explore_design(self) -> None:
         try:
-            self._graph.explore_design(_STATES)
+            self._graph.explore_design(CampaignCounts.configured().states)
         except LimitReached:
             self._is_late = True
         self._is_sample = not self._graph.is_whole
@@ -134,7 +137,7 @@ class _GuardTester:
         for edge in self._graph.forbidden:
             for guard in edge.dropped if len(edge.dropped) == 1 else ():
                 seeds.setdefault(guard, []).append(edge)
-        most = max(_STATES // max(len(seeds), 1), _LEAST_STATES)
+        most = max(self._states // max(len(seeds), 1), _LEAST_STATES)
         for guard, edges in seeds.items():
             found, is_complete = self._graph.search(edges, partial(_drops_only, {guard}), most)
             if found is not None:
@@ -221,7 +224,7 @@ class _GuardTester:
         is_usable: Callable[[Edge], bool]
         for is_usable in (self._was_taken, self._may_be_taken):
             while self._rounds < _ROUNDS:
-                found, _ = self._graph.search(self._graph.forbidden, is_usable, _STATES)
+                found, _ = self._graph.search(self._graph.forbidden, is_usable, self._states)
                 if found is None:
                     break
                 self._rounds += 1
@@ -230,6 +233,8 @@ class _GuardTester:
     def _ask_outside(self, driver: GuardDriver) -> None:
         """Explore the code's states outside the design, where no other stage has compared it."""
         graph = self._graph
+        if self._unneeded.issuperset(self._lacked):
+            self._done.most = min(self._done.most, self._done.steps + 2 * _UNNEEDED_STEPS)
         came: dict[int, Edge] = {}
         waiting = [edge for edge in graph.forbidden if edge.seen is not None]
         for edge in waiting:
