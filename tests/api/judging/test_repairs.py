@@ -224,3 +224,48 @@ def test_ci_runs_the_saved_trace(quorate, name, trim, strict, status, has_doubt)
     assert (ran.status, bool(doubts)) == (status, has_doubt)
     assert all(trace.name in json.dumps(doubt) for doubt in doubts)
     assert status == 1 or len(ran.json["implementations"]) == 2
+
+
+def test_a_module_may_get_a_variable(quorate):
+    repair = (
+        ("VARIABLES written,", "VARIABLES acked, written,"),
+        ("Init == ", r"Init == acked = FALSE /\ "),
+        ("write == ", r"write == UNCHANGED acked /\ "),
+        ("ship == ", r"ship == acked' = TRUE /\ "),
+        ("trim == ", r"trim == acked /\ UNCHANGED acked /\ "),
+    )
+    trace = saved(quorate, *repair, spec=MODULE)
+    assert replay(quorate, trace, "--fixed") == (1, "flawed")
+    server(IGNORES)
+    assert replay(quorate, trace, "--fixed") == (0, "correct")
+
+
+def test_a_trace_that_cannot_be_read_is_named_and_fails_nothing(quorate):
+    trace = saved(quorate, GUARD, ("def write(", "def append("))
+    write(Path(), "server.py", Path("server.py").read_text().replace('"write"', '"append"'))
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
+    assert (ran.status, ran.json["doubts"]) == (0, [])
+    assert trace.name in json.dumps(ran.json)
+    assert quorate("report", "--out", "page.html").status == 0
+
+
+def test_the_report_tells_of_the_saved_trace(quorate):
+    trace = saved(quorate, GUARD)
+    with Path("pyproject.toml").open("a") as file:
+        file.write('strict = true\nstages = ["transitions"]\n')
+    quorate("report", "--out", "page.html")
+    page = Path("page.html").read_text(encoding="utf-8")
+    assert f"fails on the saved counterexample {trace.name.removesuffix('.itf.json')}" in page
+
+
+def test_a_run_that_never_ends_is_repaired_by_a_guard(quorate):
+    spec = edited(
+        JOURNAL,
+        ("action, deliver, invariant,", "action, eventually, weak_fairness,"),
+        ("@invariant", "fair = weak_fairness(write, ship)\n\n    @eventually"),
+        ("return self.local or self.shipped or not self.written", "return self.shipped"),
+    )
+    trace = saved(quorate, GUARD, spec=spec)
+    assert replay(quorate, trace, "--fixed") == (1, "flawed")
+    server(IGNORES)
+    assert replay(quorate, trace, "--fixed") == (0, "correct")

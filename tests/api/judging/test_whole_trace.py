@@ -204,3 +204,35 @@ def test_results_that_never_come_are_named(quorate, quote, doubts):
     shop(quote, strict=True)
     result, found = campaign(["transitions"])
     assert (result.evidence.result.divergences, found) == ((), doubts)
+
+
+MANIFEST = """
+[model]
+name = "prices"
+spec = "prices:Prices"
+title = "Prices"
+
+[[instances]]
+name = "right"
+parameters = {}
+
+[[instances]]
+name = "stale"
+parameters = {}
+flaws = ["keeps_cache"]
+expected = "violated"
+violates = "quotes_are_current"
+
+[[implementations]]
+name = "shop"
+adapter = "shop:Adapter"
+"""
+
+
+def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
+    shop("1")
+    write(Path(), "manifest.toml", MANIFEST)
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
+    replays = [job for job in ran.json["implementations"] if job["engine"] == "replay"]
+    assert (ran.status, [job["result"]["verdict"] for job in replays]) == (0, ["doubted"])
