@@ -227,6 +227,7 @@ def replayed(
     if fixed and against is None:
         raise UsageError("`fixed` needs an implementation: name it with `against`")
     if not paths:
+        doubted([OmissionKind.NOTHING_REPLAYED.of("no trace was given")])
         return 0
     wrong: list[str] = []
 

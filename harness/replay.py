@@ -269,6 +269,8 @@ def replay_on_code(
     # This trace claims only that the states agree.
     if not result.compared.times:
         return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
+    if not trace.labels:
+        result = omitting(result, [OmissionKind.NOTHING_REPLAYED.of("the trace has none")])
     hidden = result.compared.never_shown(trace.variables)
     return omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
 

@@ -201,9 +201,15 @@ class ProtocolReport:
         """The instances with no expected or actual violation."""
         return tuple(one for one in self.cases if not one.is_broken)
 
+    @property
+    def unchecked(self) -> list[JobResult]:
+        """The result for a spec without instances, if that keeps a strict project from passing."""
+        return [job for job in self.untested if job.stopping_doubts and not job.implementation]
+
     def count(self, ci_verdict: CiVerdict) -> int:
         """The number of instances and implementations with this verdict."""
         specs = sum(one.judged.ci_verdict is ci_verdict for one in self.cases)
+        specs += sum(job.ci_verdict is ci_verdict for job in self.unchecked)
         return specs + sum(one.ci_verdict is ci_verdict for one in self.code)
 
     @property

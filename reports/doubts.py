@@ -51,7 +51,7 @@ def omissions_of(judged: Iterable[JobResult]) -> tuple[Omission, ...]:
 def _scope(model: str, instances: list[str]) -> str:
     if len(instances) > _NAMED:
         return f"{model} in {counted(len(instances), 'instance')}"
-    return f"{model}/{', '.join(instances)}"
+    return "/".join(filter(None, (model, ", ".join(instances))))
 
 
 def placed_doubts(judged: Sequence[JobResult]) -> Iterator[Omission]:
@@ -80,7 +80,7 @@ def missing_acceptances(judged: Iterable[JobResult]) -> list[AcceptedDoubt]:
             entry = AcceptedDoubt(kind, "", tuple(dict.fromkeys(names)), job.implementation)
             instances.setdefault(entry, []).append(job.instance)
     return [
-        entry if entry.implementation else replace(entry, instances=tuple(names))
+        entry if entry.implementation else replace(entry, instances=tuple(filter(None, names)))
         for entry, names in instances.items()
     ]
 

@@ -98,4 +98,4 @@ def implementations(judged: Iterable[JobResult]) -> list[ImplementationResults]:
 
 def instances(judged: Iterable[JobResult]) -> list[JobResult]:
     """Select the results for specs."""
-    return [one for one in judged if not one.implementation]
+    return [one for one in judged if not (one.implementation or one.is_untested)]

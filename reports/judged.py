@@ -107,7 +107,7 @@ class JobResult:
     lines: tuple[CodeLine, ...] = ()
     details: tuple[str, ...] = ()
     is_untested: bool = False
-    """True for code that has no instance to run in. It gets a doubt in place of a verdict."""
+    """True for a spec or code that has no instance. It gets a doubt in place of a verdict."""
     doubts_without_evidence: tuple[Omission, ...] = ()
     """The doubts about code whose process had to be killed."""
     statements: tuple[StatementRow, ...] = ()
@@ -163,7 +163,8 @@ class JobResult:
     def reported_omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts of the verdict, before the manifest has accepted any."""
         if self.is_untested:
-            return (OmissionKind.UNTESTED_CODE.of(self.reason), *self.further_doubts)
+            kind = OmissionKind.UNTESTED_CODE if self.implementation else OmissionKind.NO_INSTANCE
+            return (kind.of(self.reason), *self.further_doubts)
         own = self.evidence.omissions if self.evidence else self.doubts_without_evidence
         return (*own, *self.tested.doubts, *self.further_doubts)
 

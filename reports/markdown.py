@@ -47,11 +47,13 @@ def tally(
 ) -> str:
     """Count instances and implementations by verdict: "2 instances passed, 1 instance failed"."""
     specs = [(one.ci_verdict, one.cached) for one in instances(judged)]
+    unchecked = (job for job in judged if job.is_untested and not job.implementation)
+    models = [(job.ci_verdict, False) for job in unchecked if job.stopping_doubts]
     code = [(x.ci_verdict, all(one.cached for one in x.judged)) for x in implementations(judged)]
     told = []
     for verdict, word in _WORDS.items():
         parts = []
-        for noun, results in (("instance", specs), ("implementation", code)):
+        for noun, results in (("model", models), ("instance", specs), ("implementation", code)):
             if own := [cached and with_cached for one, cached in results if one is verdict]:
                 note = " (cached)" if all(own) else f" ({sum(own):,} cached)" * any(own)
                 parts.append(counted(len(own), noun) + note)

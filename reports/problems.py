@@ -129,6 +129,9 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         elif not case.flaws:
             for violation in judged.check.violations:
                 yield _violation(protocol, case, violation, KNOWN, link)
+    for judged in protocol.unchecked:
+        told = f"The design has no instance: {stopping_reason(judged)}."
+        yield ReportedProblem(OPEN, told, protocol.name)
     yield from _of_review(protocol)
 
 

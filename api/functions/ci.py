@@ -38,7 +38,7 @@ from ..judging.acceptance import with_acceptances
 from ..judging.implementations import TypedJobResult, has_attached_code
 from ..judging.project import CiShard, closed_by_other_parts, judge_cases, judge_implementations
 from ..judging.revisions import GitRevision
-from ..judging.specs import cases_of, unreadable
+from ..judging.specs import cases_of, unchecked_specs, unreadable
 from ..kept_traces import KeptTrace, kept_traces
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
@@ -162,6 +162,8 @@ def judge_project(
         judged += judge_implementations(
             manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
         )
+    if part.number == 1:
+        judged += unchecked_specs(manifests)
     note_jobs(judged)
     judged = with_acceptances(judged, manifests, configuration)
     judged = [TypedJobResult(**vars(job)) for job in judged]

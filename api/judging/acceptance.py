@@ -56,7 +56,7 @@ def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> bool:
 def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:
     """The entries that apply to a result. An instance's key `empty` has reasons too."""
     found = [x for x in manifest.accepted_doubts if x.is_for(job.implementation, job.instance)]
-    if not job.implementation:
+    if not (job.implementation or job.is_untested):
         kind = OmissionKind.EMPTY_CLAIM.name.lower()
         for claim, reason in manifest.instance(job.instance).empty.items():
             found.append(AcceptedDoubt(kind, str(reason), subjects=(claim,)))

@@ -20,7 +20,7 @@ from .acceptance import with_acceptances
 from .implementations import has_attached_code
 from .project import judge_cases, judge_implementations
 from .report_data import ReportLimits, protocol_of, without_more
-from .specs import SpecCheckJob, cases_of
+from .specs import SpecCheckJob, cases_of, unchecked_specs
 
 
 def contents_of(
@@ -42,6 +42,7 @@ def contents_of(
     began = time.perf_counter()
     judged = judge_cases(cases, configuration, cache=cache)
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
+    code += unchecked_specs(manifests)
     both = with_acceptances([*judged, *code], manifests, configuration)
     judged = both[: len(cases)]
     code = both[len(cases) :]

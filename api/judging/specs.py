@@ -77,6 +77,15 @@ def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[SpecC
     ]
 
 
+def unchecked_specs(manifests: Iterable[Manifest]) -> list[JobResult]:
+    """A result with a doubt for each manifest that has a spec of its own, and no instance."""
+    return [
+        replace(unreadable(manifest.path, ""), model=manifest.name, is_untested=True)
+        for manifest in manifests
+        if not (manifest.instances or manifest.extends or manifest.runs)
+    ]
+
+
 def unreadable(path: Path, problem: str) -> JobResult:
     """The result that represents an unusable manifest."""
     return JobResult(

@@ -267,6 +267,8 @@ def omissions_of(
 ) -> tuple[Omission, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
     found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
+    if _stands_still(model, settings, result):
+        found.append(OmissionKind.NO_STEP.of())
     opinion = result.second_opinion or SecondOpinion()
     unconfirmed = opinion.doubts()
     if any(violation.trace for violation in result.violations):
@@ -301,6 +303,18 @@ def _limits(
     if model.flaws and not settings.flaws:
         yield OmissionKind.FLAW.listing(model.flaws)
     yield from OmissionKind.BASE_PROPERTY.each(model.unclaimed)
+
+
+def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) -> bool:
+    """True if claims hold in a spec that never moves, and no other doubt explains that."""
+    if result.verdict is not Verdict.HOLDS or not result.properties or result.never_taken():
+        return False
+    if result.engine not in (EXPLORE, PYTHON):
+        return False
+    kinds = {omission.kind for omission in result.omissions}
+    is_reduced = settings.symmetry or model.declares_symmetry or OmissionKind.TRUSTED_VIEW in kinds
+    has_no_action = bool(model.classes) and not model.action_places and result.depth == 1
+    return has_no_action or (result.distinct_states == 1 and not is_reduced)
 
 
 def _doubts(result: CheckResult) -> Iterator[Omission]:

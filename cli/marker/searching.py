@@ -205,6 +205,8 @@ class InterleavedTest:
         if judged.kind == NOTHING:
             self._warn(found.notes if is_saved else found.hindrances)
             self._pass_on_changes(outcome)
+            if self._mark and not is_saved and found.different == 1 < found.schedules:
+                self._doubts.append(OmissionKind.ONE_SCHEDULE.of())
             return ""
         text = "\n".join((str(found), *self._saved(found, is_saved=is_saved)))
         if not (found.failure and outcome.is_reported):

@@ -59,6 +59,8 @@ class OmissionKind(BaseKind):
     UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"
     NO_CLAIM = _DOUBT, "no property was judged", "add a property, or ask for one by its name"
+    NO_STEP = _DOUBT, "no step changes the state", "add an action that does, or look at its effects"
+    NO_INSTANCE = _DOUBT, "the spec was not checked", "add an instance to the manifest"
     EMPTY_CLAIM = _DOUBT, "{}", "look at its premise, or raise a bound"
     UNKNOWN_FAIR_RUN = _DOUBT, "no run is known to satisfy the assumptions of {}", _EXPLORE
     UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", _EXPLORE
@@ -327,6 +329,7 @@ class OmissionKind(BaseKind):
         f"if the code has them, {_PROJECT}",
     )
     HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
+    NOTHING_REPLAYED = _DOUBT, "no step was replayed, as {}", "replay a trace that has steps"
     UNREACHED_FLAW = (
         _DOUBT,
         "flaws that act in this trace only after another, and were not tested: {}",
@@ -469,6 +472,16 @@ class OmissionKind(BaseKind):
         "if they are parts of one history, add --one-run",
     )
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
+    NO_VALUES = (
+        _DOUBT,
+        "the history has no values: nothing that was written or read has one",
+        "record them, or name their field with --field value=NAME",
+    )
+    NO_EFFECT_SEEN = (
+        _DOUBT,
+        "no answer shows the effect of another operation, so hardly anything was tested",
+        "read what is written",
+    )
 
     # Of free nodes
     UNREPORTED_VARIABLE = _DOUBT, "unjudged claims: {}", "report these variables, or use `skip`"
@@ -623,6 +636,11 @@ class OmissionKind(BaseKind):
     BLOCKED_CALL = _DOUBT, "runs were given up in a call that did not return: {}", _FAKE
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
     UNDELAYED_TEST = _DOUBT, "there was no time for a run with delays", "raise the time limit"
+    ONE_SCHEDULE = (
+        _DOUBT,
+        "all runs had the same schedule, so no race was tested",
+        "let the test run several tasks or threads at once, or inject a fault",
+    )
     UNSEEN_CHANGE = (
         _DOUBT,
         "the teardown of the fixture {} does not see what the test has changed",

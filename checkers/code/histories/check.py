@@ -185,12 +185,15 @@ class _LinearizabilityCheck:
             self._admit(independent)
             self._doubt_one_caller()
             parts = self._model.parts(self._operations)
-            judge = Linearizer(self._model.whole() if parts is None else self._model, self._budget)
+            judge_model = self._model.whole() if parts is None else self._model
+            judge = Linearizer(judge_model, self._budget)
             every = [self._operations] if parts is None else list(parts.values())
             if self.found.sequential:
                 self._sequential(judge, every)
             else:
                 (self._with_ties if self.found.history.listed else self._linear)(judge, every)
+            if self.found:
+                self._doubt_emptiness(judge_model)
         except LimitReached as stop:
             self._note(reason=str(stop))
         except KeyboardInterrupt:
@@ -379,6 +382,19 @@ class _LinearizabilityCheck:
         is_one = self.found.history.files and len({one.process for one in every}) == 1
         if is_one and any(identity(one) != identity(replace(one, process=None)) for one in every):
             self._doubt(OmissionKind.SHARED_PROCESS.of(named(every[0].process)))
+
+    def _doubt_emptiness(self, model: SequentialModel) -> None:
+        """A pass says little if each answer is one that the initial state would give."""
+        answered = [operation for operation in self._operations if operation.outcome == "ok"]
+        for operation in self._budget.each(answered):
+            outcomes = model.outcomes(model.initial, operation)
+            if not any(model.fits(operation, result) for result, _ in outcomes):
+                return
+        has_values = any((x.value, x.result) != (None, None) for x in self._operations)
+        if answered and self._model.copies and not has_values:
+            self._doubt(OmissionKind.NO_VALUES.of())
+        elif answered:  # The result has a doubt for a history without answers.
+            self._doubt(OmissionKind.NO_EFFECT_SEEN.of())
 
     def _doubt(self, doubt: Omission) -> None:
         history = self.found.history

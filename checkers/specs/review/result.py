@@ -295,6 +295,8 @@ class ReviewResult:
             *OmissionKind.UNCHECKED_NEARBY.each(self.unchecked),
             *[INTERRUPTION] * self.interrupted,
         )
+        if not self.ratings and self.status is Status.HOLDS:
+            found += (OmissionKind.NO_CLAIM.of(),)
         return as_limits(found) if self.status is Status.VIOLATED else found
 
     @property

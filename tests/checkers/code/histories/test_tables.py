@@ -7,6 +7,7 @@ from quorate.support.errors import UsageError
 
 WHOLE = "client,op,value,start,end\n0,write,1.5,0.5,9.25\n1,write,2.0,10,10.5\n0,read,2,11.125,12\n"
 EVENTS = "process,type,f,value,ts\n0,invoke,write,0.10,9.5\n0,ok,write,0.10,10.25\n"
+EVENTS += "0,invoke,read,,11\n0,ok,read,0.10,12\n"
 TITLES = ["Run 5\n", "Run 5;;;;\n;;;;\n", "Client, server, Monday\n\n", "#Run\n", '"A\nB"\nBy;me\n']
 
 
@@ -61,4 +62,4 @@ def test_a_comma_stays_text_where_other_values_show_that_it_is(tmp_path):
 def test_points_that_may_mark_thousands_are_a_doubt(tmp_path):
     text = "op;value;start;end\nwrite;1;998;999\nread;;1.001;1.200\n"
     assert "the times 999 and 1.001 may differ" in str(read(tmp_path, text))
-    assert not read(tmp_path, text.replace("1.200", "1.2")).omissions
+    assert "may differ" not in str(read(tmp_path, text.replace("1.200", "1.2")))

@@ -1,0 +1,166 @@
+"""A pass over nothing has a doubt, and a pass over something has none."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.cli.specs import write
+
+pytest_plugins = "pytester"
+
+SPECS = """
+from quorate.harness import Control
+from quorate.language import Spec, action, invariant, require
+
+
+class Still(Spec):
+    count: int = 0
+
+    @invariant
+    def small(self) -> bool:
+        return self.count <= 2
+
+
+class Idle(Still):
+    @action
+    def idle(self) -> None:
+        pass
+
+
+class Count(Still):
+    @action
+    def add(self) -> None:
+        require(self.count < 2)
+        self.count += 1
+
+
+class Silent(Spec):
+    count: int = 0
+
+    @action
+    def flip(self) -> None:
+        self.count = 1 - self.count
+
+
+class Session:
+    def apply(self, label, before, after): ...
+
+    def project(self):
+        return {"count": 0}
+
+    def close(self): ...
+
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+MODULE = """---- MODULE Still ----
+VARIABLE count
+Init == count = 0
+Next == UNCHANGED count
+Small == count = 0
+====
+"""
+
+
+@pytest.fixture
+def doubts(quorate):
+    write(Path(), "counts.py", SPECS)
+
+    def of(*words):
+        ran = quorate(*words, "--json", "-")
+        assert ran.status == 0, ran
+        return [doubt["kind"] for doubt in ran.json["doubts"]]
+
+    return of
+
+
+@pytest.mark.parametrize(
+    ("model", "rows", "expected"),
+    [
+        ("key-value", ["put,k,,", "get,k,,"], ["no_values"]),
+        ("key-value", ["put,k,1,", "put,k,2,"], ["no_effect_seen"]),
+        ("key-value", ["put,k,1,", "get,other,,"], ["no_effect_seen"]),
+        ("key-value", ["get,k,,", "put,k,1,"], ["no_effect_seen"]),
+        ("key-value", ["put,k,1,", "get,k,,1"], []),
+        ("queue", ["enqueue,k,1,"], ["no_effect_seen"]),
+        ("queue", ["enqueue,k,1,", "dequeue,k,,1"], []),
+        ("counter", ["add,k,1,"], ["no_effect_seen"]),
+        ("set", ["add,k,1,"], ["no_effect_seen"]),
+        ("lock", ["acquire,k,,"], ["no_effect_seen"]),
+        ("lock", ["acquire,k,,", "release,k,,"], []),
+        ("counts.py:Count", ["add,,,"], ["no_effect_seen"]),
+    ],
+)
+def test_a_history_in_which_no_answer_depends_on_another(doubts, model, rows, expected):
+    lines = [f"ann,{row},{2 * at},{2 * at + 1}" for at, row in enumerate(rows)]
+    write(Path(), "calls.csv", "\n".join(["client,op,key,value,result,start,end", *lines, ""]))
+    assert doubts("histories", "calls.csv", "--model", model) == expected
+
+
+def test_a_history_without_a_column_for_values(doubts):
+    write(Path(), "calls.csv", "client,op,key,start,end\nann,put,a,1,2\nbob,get,a,5,6\n")
+    assert doubts("histories", "calls.csv", "--model", "key-value") == ["no_values"]
+
+
+@pytest.mark.parametrize("engine", ["explore", "python"])
+def test_a_spec_that_never_moves(doubts, engine):
+    assert doubts("check", "counts.py:Still", "--engine", engine) == ["no_step"]
+    assert doubts("check", "counts.py:Idle", "--engine", engine) == ["no_step"]
+    assert doubts("check", "counts.py:Count", "--engine", engine) == []
+
+
+def test_a_module_that_never_moves(doubts):
+    write(Path(), "Still.tla", MODULE)
+    write(Path(), "Still.cfg", "INIT Init\nNEXT Next\nINVARIANT Small\n")
+    assert doubts("check", "Still.tla") == ["no_step"]
+
+
+def test_a_review_without_claims(doubts):
+    assert doubts("review", "counts.py:Silent") == ["no_claim"]
+
+
+def test_a_trace_without_steps(doubts, quorate):
+    write(Path(), "theirs.json", json.dumps({"vars": ["count"], "states": [{"count": 0}]}))
+    quorate("import", "theirs.json", "--model", "counts.py:Count", "--out", "ours.itf.json")
+    assert doubts("replay", "ours.itf.json", "--against", "counts:Adapter") == ["nothing_replayed"]
+
+
+def test_a_manifest_without_instances_among_others(doubts, quorate):
+    model = '[model]\nname = "{0}"\nspec = "counts:{0}"\ntitle = "A count"\n'
+    instance = '[[instances]]\nname = "small"\nparameters = {}\n'
+    write(Path(), "a.manifest.toml", model.format("Count") + instance)
+    write(Path(), "b.manifest.toml", model.format("Idle"))
+    settings = '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n'
+    write(Path(), "pyproject.toml", settings)
+    assert doubts("ci", "--junit", "u", "--sarif", "s", "--markdown", "m") == ["no_instance"]
+    write(Path(), "pyproject.toml", f"{settings}strict = true\n")
+    strict = quorate("ci", "--junit", "u", "--sarif", "s", "--markdown", "m")
+    assert strict.status == 3
+    assert "1 model inconclusive" in strict.out
+    assert quorate("report", "--trials", 0).status == 3
+    accepted = '[[accepted_doubts]]\nkind = "no_instance"\nbecause = "It is only for logs."\n'
+    write(Path(), "b.manifest.toml", model.format("Idle") + accepted)
+    assert doubts("ci") == ["no_instance"]
+
+
+def test_fixtures_that_have_nothing_to_try(pytester):
+    pytester.makepyfile(
+        """
+        import pytest
+
+        @pytest.mark.interleave(schedules=3)
+        async def test_alone():
+            pass
+
+        def test_no_trace(replay_corpus):
+            replay_corpus()
+        """
+    )
+    ran = pytester.runpytest_subprocess()
+    ran.assert_outcomes(passed=2)
+    ran.stdout.fnmatch_lines(["*doubt: all runs had the same schedule*", "*no trace was given*"])
