@@ -34,6 +34,7 @@ _FILLED_IN = {
     "specs/README.md": ("nodes/guide.md", "what to try"),
 }
 """The same for the files that the projects of nodes share."""
+_STRICT = "strict = true  # A doubt stops `quorate ci`, unless the manifest accepts it."
 _WORKFLOW = ".github/workflows/quorate.yml"
 _REQUIREMENTS = "specs/requirements.txt"
 
@@ -127,16 +128,19 @@ def _require_quorate(plan: ProjectScaffold) -> None:
 def configure(plan: ProjectScaffold, place: str) -> None:
     """Plan `[tool.quorate]` for the manifests at a place. A project's own settings stay."""
     file = plan.folder / PROJECT
-    text = f'[tool.quorate]\nmanifests = ["{place}"]\n'
+    text = f'[tool.quorate]\nmanifests = ["{place}"]\n{_STRICT}\n'
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
         if not {Path(place), Path()} & set(map(Path, own.manifests)):
             plan.notes.append(f'first add "{place}" to `manifests` in {PROJECT}')
+        if own.strict is None:
+            plan.notes.append(f"with `strict = true` in {PROJECT}, no doubt passes unnoticed")
     elif _takes_configuration(file, text):
         plan.files.append(ScaffoldFile(PROJECT, f"\n{text}", "added [tool.quorate]", True))
     else:
-        plan.notes.append(f'first set tool.quorate.manifests = ["{place}"] in {PROJECT}')
+        settings = f'tool.quorate.manifests = ["{place}"] and tool.quorate.strict = true'
+        plan.notes.append(f"first set {settings} in {PROJECT}")
 
 
 def _takes_configuration(file: Path, text: str) -> bool:
