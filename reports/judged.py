@@ -9,7 +9,7 @@ from pathlib import Path
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
 from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
-from ..support.omissions.acceptances import TIME_KINDS, AcceptedDoubt, with_reasons
+from ..support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
 from ..support.results import Status, TestedCode, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
@@ -180,8 +180,7 @@ class JobResult:
         """The doubts that keep a result from passing which is otherwise as expected."""
         if not self.is_strict or self.as_expected is not CiVerdict.EXPECTED:
             return ()
-        doubts = (omission for omission in self.omissions if omission.is_doubt)
-        return tuple(doubt for doubt in doubts if not (doubt.accepted or doubt.kind in TIME_KINDS))
+        return open_doubts(self.omissions)
 
     @property
     def document(self) -> Json:

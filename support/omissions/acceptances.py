@@ -17,6 +17,17 @@ ACCEPTED_DOUBTS = "accepted_doubts"
 """The name of the table in a manifest."""
 TIME_KINDS = frozenset({OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK, OmissionKind.CUT_RUNS})
 """The doubts that depend on the machine's speed, and so never stop a pass."""
+_UNREACHED_KINDS = frozenset(
+    {
+        OmissionKind.UNCRASHED_HOST,
+        OmissionKind.UNPLACED_CRASH,
+        OmissionKind.UNOWNED_STEP,
+        OmissionKind.UNSHARED_STEP,
+        OmissionKind.UNREACHED_WITNESS,
+        OmissionKind.CONSTANT_VARIABLE,
+    }
+)
+"""The doubts that the next run of a sample may close."""
 ACCEPTABLE_KINDS = tuple(
     kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind.name not in BUG_KINDS
 )
@@ -97,3 +108,12 @@ def with_reasons(
             yield replace(
                 omission, subject=", ".join(subjects), parts=tuple(subjects), accepted=reason
             )
+
+
+def open_doubts(omissions: Sequence[Omission]) -> tuple[Omission, ...]:
+    """The doubts of one result that are neither accepted nor due to a lack of time."""
+    excused = TIME_KINDS
+    if any(omission.kind in TIME_KINDS for omission in omissions):
+        excused |= _UNREACHED_KINDS
+    doubts = (omission for omission in omissions if omission.is_doubt)
+    return tuple(doubt for doubt in doubts if not (doubt.accepted or doubt.kind in excused))

@@ -162,7 +162,11 @@ SCENARIOS = {
     "ci": ("", OF_SPEC | OF_CODE, None),
     "report": ("--trials 0", OF_SPEC | OF_CODE, None),
     "validate": ("log --model shelf.py", {*SHARED, ("unlogged_state", "saved")}, a_log),
-    "histories": ("history --model register --drop-cut-line", {("cut_line", "3")}, a_cut_history),
+    "histories": (
+        "history --model register --drop-cut-line",
+        {("cut_line", "3"), ("no_effect_seen", "")},
+        a_cut_history,
+    ),
     "interleave": (
         "program.py:main --fault reset --schedules 3 --time-limit 600 --workers 1",
         {("unstruck_fault", "reset")},

@@ -218,6 +218,16 @@ def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
     assert "no longer needed" not in ran.out
 
 
+def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt):
+    project(LARGE, CODE, hidden())
+    with_doubt(OmissionKind.UNCRASHED_HOST.of("spill"))
+    assert quorate("ci", "--no-cache").status == 3
+    with_doubt(OmissionKind.CUT_SHORT.of("crashes inside steps"))
+    assert quorate("ci", "--no-cache").status == 0
+    project(LARGE, CODE)
+    assert quorate("ci", "--no-cache").status == 3
+
+
 def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doubt):
     with_doubt(OmissionKind.MISSING_GUARD.of("of spill"))
     project(LARGE, CODE, strict=False)
