@@ -29,7 +29,7 @@ _UNREACHED_KINDS = frozenset(
 )
 """The doubts that the next run of a sample may close."""
 ACCEPTABLE_KINDS = tuple(
-    kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind.name not in BUG_KINDS
+    kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind not in BUG_KINDS
 )
 _WIDTH = 90
 
@@ -58,7 +58,7 @@ class AcceptedDoubt:
             raise UsageError(f"{error}\n  `quorate ci --json -` gives the kind of each doubt")
         if not kind.is_doubt:
             raise UsageError(f"{self.kind!r} is a limit and no doubt, so it needs no acceptance")
-        if kind.name in BUG_KINDS:
+        if kind in BUG_KINDS:
             raise UsageError(f"{self.kind!r} cannot be accepted: {kind.remedy}")
         if not self.because.strip():
             raise UsageError("'because' is empty: say why this doubt hides no bug")

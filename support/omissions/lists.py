@@ -26,8 +26,8 @@ TURNING_FAILURES = frozenset(
 """The doubts that remain beside a failure, since they may be its cause."""
 
 BUG_KINDS = {
-    "MISSING_GUARD": "breaks a claim",
-    "WRONG_RESULT": "returns a wrong result",
+    OmissionKind.MISSING_GUARD: "breaks a claim",
+    OmissionKind.WRONG_RESULT: "returns a wrong result",
 }
 """The doubts that are failures in a strict project, each with what it says of the code."""
 
@@ -99,14 +99,12 @@ def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
 
 def gravest_first(omissions: Iterable[Omission]) -> list[Omission]:
     """Sort omissions: those that show a bug come first, and the accepted ones last."""
-    return sorted(
-        omissions, key=lambda doubt: (doubt.kind.name not in BUG_KINDS, bool(doubt.accepted))
-    )
+    return sorted(omissions, key=lambda doubt: (doubt.kind not in BUG_KINDS, bool(doubt.accepted)))
 
 
 def bug_phrase(omissions: Iterable[Omission]) -> str:
     """Say what doubts show the code to do, as in "breaks a claim"; empty if they show no bug."""
-    kinds = {omission.kind.name for omission in omissions if omission.is_doubt}
+    kinds = {omission.kind for omission in omissions if omission.is_doubt}
     return " and ".join(phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
 
 
