@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
+from ..harness.older_threads import doubting_older_threads
 from ..language.base.caches import forget_globals
 from ..language.base.stack import on_large_stack
 from ..language.cpython.failures import watched_without_signals
@@ -22,7 +23,7 @@ from ..support.limits import Limit, LimitReached
 from .arguments import refusal
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
-from .observer import Observer, is_observed, notify, observed_by
+from .observer import Observer, current_observer, is_observed, notify, observed_by
 from .programs import ending_programs
 from .progress import CallbackObserver
 
@@ -66,20 +67,28 @@ def library_call(progress: object = None) -> Iterator[None]:
     with (
         _turn,
         _reporting_to(progress),
+        doubting_older_threads(current_observer().doubts.append),
         _outside_event_loop(),
         watched_without_signals(),
         holding_objects(),
         ending_programs(),
         fresh_imports(for_command=for_command),
+        errors_of_library(),
     ):
-        try:
-            yield
-        except OutOfCapacity as error:  # `except Exception` would miss it
-            raise LimitReached(str(error), Limit.CAPACITY) from error
-        except SystemExit as error:
-            frame = traceback.extract_tb(error.__traceback__)[-1]
-            place = f"{frame.filename}:{frame.lineno}"
-            raise UsageError(f"sys.exit({error.code!r}) was called at {place}") from error
+        yield
+
+
+@contextmanager
+def errors_of_library() -> Iterator[None]:
+    """Turn what is no `Exception` into one of the errors that a function may raise."""
+    try:
+        yield
+    except OutOfCapacity as error:
+        raise LimitReached(str(error), Limit.CAPACITY) from error
+    except SystemExit as error:
+        frame = traceback.extract_tb(error.__traceback__)[-1]
+        place = f"{frame.filename}:{frame.lineno}"
+        raise UsageError(f"sys.exit({error.code!r}) was called at {place}") from error
 
 
 @contextmanager

@@ -189,6 +189,11 @@ class Instance:
         return variables_of(with_flaws(self.spec)) if self.spec else frozenset()
 
     @property
+    def is_followed(self) -> bool:
+        """The option `followed` of `instantiate`."""
+        return self._origin is not None and self._origin.followed
+
+    @property
     def provisional(self) -> bool:
         """True if something in the spec has provisional capacity."""
         return self._origin is not None and bool(self._origin.shape.resolver.capacities.used)

@@ -53,14 +53,30 @@ def start(work: Callable[..., object], *given: object, daemon: bool = True) -> B
     """Fork a child that runs `work` and dies with this process."""
     context, watched = multiprocessing.get_context("fork"), of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
+    with _forking_ourselves():
+        process.start()
+    return process
+
+
+def fork() -> int:
+    """Like `os.fork`, but the child dies with this process. Flush the standard streams first."""
+    watched = of_process()[0]
+    with _forking_ourselves():
+        child = os.fork()
+    if not child:
+        _watch(watched)
+    return child
+
+
+@contextlib.contextmanager
+def _forking_ourselves() -> Iterator[None]:
     with warnings.catch_warnings():  # Python cannot tell the threads named above from unsafe ones
         warnings.filterwarnings("ignore", r".* is multi-threaded, use of fork", DeprecationWarning)
         _forking.is_ours = True
         try:
-            process.start()
+            yield
         finally:
             _forking.is_ours = False
-    return process
 
 
 def _work(watched: Connection[Any, Any], work: Callable[..., object], *given: object) -> None:

@@ -257,8 +257,7 @@ class _WorkerProcess:
     def _death(self) -> ProcessDied:
         self._process.join()
         code = self._process.exitcode or 0
-        signals = {-known: f"signal {known.name}" for known in signal.Signals}
-        died = ProcessDied(signals.get(code, f"exit status {code}"))
+        died = ProcessDied(ending_of(code))
         died.exit_code = code
         if self._output is not None:
             self._output.seek(0)
@@ -274,7 +273,7 @@ class _WorkerProcess:
         self._watch.adopt()
         if pool.on_interrupt is not None:  # the task goes on, and so must programs it starts
             signal.signal(signal.SIGINT, signal.SIG_IGN)
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        _handle_termination(survives=pool.on_interrupt is not None)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
         multiprocessing.current_process().daemon = False  # a daemon may not start processes
         if self._output is not None:
@@ -287,6 +286,30 @@ class _WorkerProcess:
                 sys.stdout.flush()
             pipe.send_bytes(answer)
             task = pipe.recv()
+
+
+def ending_of(exit_code: int) -> str:
+    """The exit status or the signal with which a process has ended, in words."""
+    signals = {-known: f"signal {known.name}" for known in signal.Signals}
+    return signals.get(exit_code, f"exit status {exit_code}")
+
+
+@dataclass(frozen=True)
+class _LeaveTermination:
+    """A handler that leaves SIGTERM to the parent of a `worker`. It ends the code's own forks."""
+
+    worker: int
+
+    def __call__(self, number: int, _: object) -> None:
+        if os.getpid() != self.worker:
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+
+
+def _handle_termination(*, survives: bool) -> None:
+    """Let a worker outlive a SIGTERM to the process group if it, or one above it, has to finish."""
+    survives |= isinstance(signal.getsignal(signal.SIGTERM), _LeaveTermination)
+    signal.signal(signal.SIGTERM, _LeaveTermination(os.getpid()) if survives else signal.SIG_DFL)
 
 
 def leave_interrupts() -> None:

@@ -22,9 +22,7 @@ from contextlib import contextmanager, suppress
 from multiprocessing.connection import wait
 from typing import NoReturn
 
-from . import lifeline
 from .limits import LimitReached
-from .results import Status
 
 Stack = tuple[tuple[str, int], ...]
 """The files and lines of a thread, innermost first."""
@@ -37,7 +35,6 @@ _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
 _FIRST_BYTE = 2.0
 _NEXT_BYTE = 0.2
 _SECOND_LOOK = 1.0  # seconds that an overdue worker gets to renew its promise
-_EVERY = 0.5  # seconds between two looks at a process that is no worker
 
 _own_watch: StallWatch | None = None
 _listeners: list[Callable[[WorkerStalled], None]] = []
@@ -168,42 +165,6 @@ def hearing_of_stalls(listener: Callable[[WorkerStalled], None]) -> Iterator[Non
         yield
     finally:
         _listeners.remove(listener)
-
-
-@contextmanager
-def watched_by_fork(tell: Callable[[WorkerStalled], None]) -> Iterator[None]:
-    """Watch a process that is no worker. If it stalls, a fork `tell`s so, and ends it as undecided.
-
-    None of its Python code can run then. So the C library's `_exit` handles a signal, whose number
-    becomes the exit status.
-    """
-    global _own_watch
-    import ctypes
-
-    watch = StallWatch()
-    watched = os.getpid()
-
-    def guard() -> None:
-        while (stall := watch.stall(watched)) is None:
-            time.sleep(_EVERY)
-        tell(stall)
-        os.kill(watched, Status.INCONCLUSIVE)
-
-    library = ctypes.CDLL(None)
-    before = signal.getsignal(Status.INCONCLUSIVE)
-    with lifeline.blocked(lifeline.INTERRUPTS):
-        fork = lifeline.start(guard)
-    try:
-        library.signal(int(Status.INCONCLUSIVE), library["_exit"])
-        watch.adopt()
-        yield
-    finally:
-        fork.kill()
-        fork.join()
-        _own_watch = None
-        faulthandler.unregister(_ASK)
-        signal.signal(Status.INCONCLUSIVE, before or signal.SIG_DFL)
-        watch.close()
 
 
 def abandon_thread() -> None:

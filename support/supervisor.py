@@ -59,6 +59,11 @@ def _prctl(option: int, value: int) -> None:
         ctypes.CDLL(None).prctl(option, value, 0, 0, 0)
 
 
+def die_with_parent() -> None:
+    """On Linux, have the system kill this process when the thread that has forked it ends."""
+    _prctl(_SET_DEATH_SIGNAL, signal.SIGKILL)
+
+
 def _is_asked(lifeline: int) -> bool:
     """Wait. True if the parent asks for the end, False if it has died."""
     try:
@@ -77,7 +82,7 @@ def _become(command: tuple[str, ...], user: str) -> None:
             os.setgroups([])
             os.setgid(account.pw_gid)
             os.setuid(account.pw_uid)
-        _prctl(_SET_DEATH_SIGNAL, signal.SIGKILL)
+        die_with_parent()
         for number in (signal.SIGPIPE, signal.SIGXFSZ):  # which Python ignores
             signal.signal(number, signal.SIG_DFL)
         os.execvp(command[0], command)

@@ -1,7 +1,8 @@
 """Gives a call the modules that a command would import, in a process that has imported others.
 
-A command starts afresh. A function may be called again after a file was edited, or for another
-project whose modules have the same names. Python would then hand it the wrong code.
+Code under test runs in a fork, which forgets the user's modules: see `FreshStart`. A spec is also
+imported in the caller's process, since results refer to its class. There it is imported again if
+its files were edited, or if another project has modules of the same names.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from types import ModuleType
 
 from ...checkers.code.modules import imported_by
 from ...harness.user_errors import is_own
+from ...language.base.sources import module_file
 from ...language.cpython.reachable_code import ReachableCode
 from ...language.declare.flaws import with_flaws
 from ...language.spec import Spec
@@ -84,9 +86,9 @@ class _CallImports:
     """Finds modules in the folders of one call, before other files of the user's."""
 
     def __init__(self, *, for_command: bool) -> None:
-        self._for_command = for_command
+        self.is_for_command = for_command
         self._first_path = set(sys.path)
-        self._folders: list[str] = []
+        self.folders: list[str] = []
         self._project_folders: list[str] = []
         self._earlier = dict(_imported)
         self._set_aside: dict[str, _Imported] = {}
@@ -113,13 +115,13 @@ class _CallImports:
 
     def _search_path(self) -> list[str]:
         chosen = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
-        return [*chosen, *self._folders, *self._project_folders]
+        return [*chosen, *self.folders, *self._project_folders]
 
     def enter(self, folder: Path, project_folders: Sequence[str]) -> None:
         """Take out of `sys.modules` what would hide the files of a folder as they are now."""
-        if str(folder) in self._folders:
+        if str(folder) in self.folders:
             return
-        self._folders.append(str(folder))
+        self.folders.append(str(folder))
         self._project_folders += project_folders
         _added_folders.update({str(folder), *project_folders} - self._first_path)
         present = {
@@ -140,21 +142,8 @@ class _CallImports:
             present[name].holds_old_code = True
         edited = _with_importers(edited, present)
         self.outdated += [present[name] for name in edited & given]
-        # A given object must share its classes with the code that is imported again.
-        neighbours = self._neighbours(present, edited, hiding) - _with_imports(given, present)
-        for name in _with_importers(hiding | edited | neighbours, present) - given:
+        for name in _with_importers(hiding | edited, present) - given:
             self._remove(name, present[name])
-
-    def _neighbours(
-        self, present: Mapping[str, _Imported], edited: set[str], hiding: set[str]
-    ) -> set[str]:
-        """The modules that may hold outdated code without importing it, as a registry does."""
-        nearby = tuple(os.path.join(place, "") for place in self._folders + self._project_folders)
-        ours = {name for name, record in present.items() if not record.by_caller}
-        callers = {name for name in present.keys() - ours if present[name].file.startswith(nearby)}
-        if edited & callers:
-            return ours | callers
-        return ours if hiding or edited & ours else set()
 
     def _remove(self, name: str, record: _Imported) -> None:
         _unbind(name)
@@ -164,9 +153,9 @@ class _CallImports:
 
     def suspicion(self, record: _Imported, folder: Path) -> str:
         """The reason that an import of a folder's module may not be what its author meant."""
-        if len(self._folders) > 1 and _hides(record, [str(folder)]):
+        if len(self.folders) > 1 and _hides(record, [str(folder)]):
             return f"is imported in place of its namesake in {folder}"
-        if self._for_command:
+        if self.is_for_command:
             return ""
         if record.may_be_old and record.module not in held_modules():
             return "was written while this process ran, maybe after it was imported"
@@ -208,8 +197,83 @@ def fresh_imports(*, for_command: bool = False) -> Iterator[None]:
         sys.meta_path.remove(imports)
         _record_modules(by_caller=False)
         imports.restore()
-        if not for_command:
-            _uncover_callers_files()
+
+
+class FreshStart:
+    """Makes a fork forget the user's modules, so that it imports them as a new process would.
+
+    The modules behind the objects that the caller has given stay, with all that they import.
+    """
+
+    def __init__(self, given: Iterable[ModuleType]) -> None:
+        self.spec_places: dict[str, str] = {}
+        """The places from which modules were loaded that are no code, each with its module."""
+        roots = {module.__name__ for module in given} & sys.modules.keys()
+        for name in roots - _imported.keys():  # such as a script or a notebook
+            if not name.startswith("quorate."):
+                with contextlib.suppress(Exception):  # A proxy among its globals raises anything.
+                    roots.update(imported_by(name))
+        kept = _with_imports(roots & _imported.keys(), _imported)
+        self._forgotten = {name: _imported[name] for name in _imported.keys() - kept}
+        for name in self._forgotten:
+            _forget(name)
+        self._inherited = dict(sys.modules)
+        in_use = {str(parent) for name in kept for parent in Path(_imported[name].file).parents}
+        unused = _added_folders - in_use - set(_current.folders if _current else ())
+        sys.path[:] = [entry for entry in sys.path if entry not in unused]
+
+    def is_new(self, name: str) -> bool:
+        """True for a module of the user's that was imported after the start."""
+        if name.startswith("quorate.") or sys.modules.get(name) is self._inherited.get(name):
+            return False
+        return is_own(module_file(name) or "<")
+
+    def spec_modules(self) -> set[str]:
+        """The user's modules that have a spec or its claims, and all that they import."""
+        _record_modules(by_caller=False)
+        roots = {name for name, record in _imported.items() if record.specs}
+        return _with_imports(roots | (_imported.keys() & self.spec_places.values()), _imported)
+
+    def take_back(self) -> list[str]:
+        """Take the caller's modules after all, unless one was edited. Return their files."""
+        records = {
+            name: record
+            for name, record in self._forgotten.items()
+            if record.by_caller and name not in sys.modules
+        }
+        if any(record.is_edited or record.holds_old_code for record in records.values()):
+            return []
+        for name, record in sorted(records.items()):
+            _bind(name, record.module)
+            self._inherited[name] = record.module
+        _imported.update(records)
+        return [record.file for record in records.values()]
+
+
+_start: FreshStart | None = None
+
+
+def start_afresh(given: Iterable[ModuleType] = ()) -> None:
+    """Begin a `FreshStart` in a fork that is going to run code."""
+    global _start
+    _record_modules(by_caller=False)
+    _start = FreshStart([*given, *held_modules()])
+
+
+def has_started_afresh() -> bool:
+    """True in a fork that has called `start_afresh`."""
+    return _start is not None
+
+
+def current_start() -> FreshStart:
+    """The start of this fork."""
+    assert _start is not None
+    return _start
+
+
+def is_for_command() -> bool:
+    """True if a command has made the outermost call."""
+    return _current is not None and _current.is_for_command
 
 
 def prepare_imports(folder: Path, project_folders: Sequence[str]) -> None:
@@ -284,19 +348,6 @@ def _changed(file: str, name: str) -> UsageError:
         f"{file} has changed since {name} was imported from it: "
         "reload the module, or give the file in place of the class"
     )
-
-
-def _uncover_callers_files() -> None:
-    """Forget the code of other projects that the caller would get by importing its own.
-
-    Specs stay, since results look up their modules.
-    """
-    ours = {name: record for name, record in _imported.items() if not record.by_caller}
-    hiding = {name for name, record in ours.items() if _hides(record, sys.path)}
-    if hiding:
-        specs = {name for name, record in ours.items() if record.specs}
-        for name in _with_importers(hiding, ours) - _with_imports(specs, ours):
-            _forget(name)
 
 
 def _hides(record: _Imported, search_path: Iterable[str]) -> bool:

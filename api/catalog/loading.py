@@ -25,12 +25,18 @@ from ...language.ir.nodes import SourceSpan
 from ...support.errors import UsageError
 from ...support.files import read_python
 from ...support.installation import ROOT
+from ...support.omissions import OmissionKind
 from ...support.suggestions import unknown
-from ..observer import (
-    running_user_code,
-)
+from ..observer import current_observer, running_user_code
 from .edits import remove_old_bytecode
-from .imports import doubt_imports, note_imports, prepare_imports, require_current
+from .imports import (
+    current_start,
+    doubt_imports,
+    has_started_afresh,
+    note_imports,
+    prepare_imports,
+    require_current,
+)
 from .objects import IN_MEMORY
 
 PROJECT = "pyproject.toml"
@@ -59,6 +65,28 @@ def is_file(place: str) -> bool:
 
 def load_module(place: str) -> ModuleType:
     """Import `path/to/file.py` or `package.module`. Raises UsageError, SpecErrors."""
+    module = load_code(place)
+    if has_started_afresh():
+        current_start().spec_places[place] = module.__name__
+    return module
+
+
+def load_code(place: str) -> ModuleType:
+    """Like `load_module`, for code under test. Only the process that runs it imports it."""
+    try:
+        return _load(place)
+    except ImportFailure as failure:
+        # A module may fail the second time, as one does that registers a metric with a library.
+        if not (has_started_afresh() and current_start().take_back()):
+            raise
+        module = _load(place)
+        why = str(failure).partition("\n")[0]
+        text = f"the modules that the caller had imported were used as they are, since {why}"
+        current_observer().doubts.append(OmissionKind.OTHER_MODULE.of(text))
+        return module
+
+
+def _load(place: str) -> ModuleType:
     if place == IN_MEMORY:
         raise UsageError(
             f"{IN_MEMORY} stands for a class or object that no file has: give it again in "

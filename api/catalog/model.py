@@ -426,7 +426,7 @@ class Model(abc.ABC):
                 for lift in self.manifest.lifts:
                     hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
             raise unknown(f"{family} of {self.name}", name, entries, hint)
-        return loading.load_module(place), attribute
+        return loading.load_code(place), attribute
 
     @property
     def packages(self) -> dict[str, str]:

@@ -10,6 +10,7 @@ from ...checkers.specs.second_opinion.budgets import confirm_seconds
 from ...reports.json_objects import Json
 from ...support.limits import interrupting_after
 from .. import arguments
+from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import layer_implementation, select_layer
@@ -46,6 +47,7 @@ class CheckedSpec(Result[CheckReport]):
 
 
 @api_function
+@apart_if(lambda given: is_name(given["against"]))
 def check(
     spec: SpecLike,
     parameters: Parameters | None = None,

@@ -13,6 +13,7 @@ from ...support.errors import UsageError
 from ...traces.display.statements import statement_lines
 from ...traces.formatting import step_text
 from .. import arguments
+from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..figures import Figure, node_figures, trace_figure
@@ -125,6 +126,7 @@ def conform(
     **options: Unpack[_ConformOptions],
 ) -> Result[ConformanceReport]: ...
 @api_function
+@apart_if(lambda given: given["against"] is None or is_name(given["against"]))
 def conform(
     spec: SpecLike,
     parameters: Parameters | None = None,

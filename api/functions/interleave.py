@@ -17,9 +17,10 @@ from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...support.results import CommandResult
 from .. import arguments
+from ..apart.calls import apart_if, is_name
 from ..arguments import PathLike
 from ..calls import api_function
-from ..catalog.loading import load_module, member, split
+from ..catalog.loading import load_code, member, split
 from ..catalog.notebooks import require_source
 from ..catalog.objects import held, module_of
 from ..catalog.releases.packages import importing_releases
@@ -60,6 +61,7 @@ class InterleavedProgram(Result[InterleavingReport]):
 
 
 @api_function
+@apart_if(lambda given: is_name(given["program"]))
 def interleave(
     program: Callable[[], object] | str,
     *,
@@ -138,7 +140,7 @@ def _function_named(program: str) -> Callable[[], object]:
     except UsageError:
         raise UsageError(f"{program!r} is not FILE.py:FUNCTION or MODULE:FUNCTION") from None
     function = held(program)
-    module = load_module(place) if function is None else module_of(function)
+    module = load_code(place) if function is None else module_of(function)
     if function is None:
         function = member(module, name, "function")
     if not callable(function) or inspect.isclass(function) or _is_generator(function):

@@ -17,6 +17,7 @@ from ...support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLin
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from .. import arguments
+from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
@@ -81,7 +82,14 @@ class JudgedMutants(Result[MutationReport]):
         return self.evidence.document()
 
 
+def _names_code(given: Arguments) -> bool:
+    if given["against"] is None:
+        return bool(given["most"] or given["tests"])
+    return is_name(given["against"])
+
+
 @api_function
+@apart_if(_names_code)
 def mutate(
     spec: SpecLike,
     *,

@@ -17,6 +17,7 @@ from ...support.results import Status
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.trace import Trace, TraceError
 from .. import arguments
+from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.model import Model
@@ -110,7 +111,12 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             yield from node_figures(report.summary, report.model, report.instance)
 
 
+def _names_code(given: Arguments) -> bool:
+    return bool(given["fixed"]) if given["against"] is None else is_name(given["against"])
+
+
 @api_function
+@apart_if(_names_code, callbacks=("on_replay",))
 def replay(
     traces: TraceLike | Iterable[TraceLike],
     *,

@@ -15,6 +15,7 @@ from ...support.errors import UsageError
 from ...support.results import CommandResult, Status, gravest
 from ...support.version import VERSION
 from .. import arguments
+from ..apart.calls import apart_if
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.built_in import is_built_in
@@ -66,6 +67,7 @@ class ReportResult(Result[ReportContents]):
 
 
 @api_function
+@apart_if(lambda _: True)
 def report(
     specs: SpecLike | Iterable[SpecLike] | None = None,
     parameters: Parameters | None = None,

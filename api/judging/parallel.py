@@ -23,6 +23,7 @@ from ...support.processes import FinishedTask, ProcessDied, ProcessPool
 from ...support.stalls import WorkerStalled
 from ...support.system import machine_memory
 from ..cache.entries import engine_version
+from ..catalog.imports import start_afresh
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
 from ..folders import DEFAULT_TRACE_DIR
@@ -188,6 +189,8 @@ class _JobBatch:
 def _opened(work: _Work, limits: CheckLimits, parcel: _JobBatch) -> tuple[_Answers, Texts]:
     """Do the work in a worker. A remote one returns the traces that it has saved."""
     if parcel.traces is None:
+        if isinstance(parcel.cases[0], ConformanceJob):
+            start_afresh()
         return work(parcel.cases, limits, parcel.trace_dir), {}
     write_all(parcel.traces)
     answers = work(parcel.cases, limits, parcel.trace_dir)

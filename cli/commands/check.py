@@ -38,6 +38,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
+from ..terminal.own_process import continue_in_fork
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
@@ -136,6 +137,8 @@ def command(
 ) -> Result[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     output = JsonOutput(json)
+    if against is not None:
+        continue_in_fork()
     with builds_finished_last():
         result = check(
             model,

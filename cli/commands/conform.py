@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import os
-import sys
-from collections.abc import Iterator
-from contextlib import nullcontext
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Annotated, Any
@@ -15,14 +12,12 @@ import typer
 from ...api.arguments import MOST_WORKERS
 from ...api.catalog.registry import find
 from ...api.functions.conform import conform
+from ...api.observer import running_user_code
 from ...api.results import Result
 from ...api.running.conform import EDGES, ConformanceReport, ConformRequest
-from ...harness.outside import stall_doubts
-from ...support.omissions import INTERRUPTION, doubt_lines
-from ...support.stalls import WorkerStalled, watched_by_fork
+from ...support.omissions import INTERRUPTION, Omission
 from ..rendering.campaigns import conformance_details
 from ..rendering.nodes import node_details
-from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     AGAINST_HELP,
     CampaignSeedOption,
@@ -40,6 +35,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
+from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import ScreenSection, show
 from ..terminal.status import guarded
 
@@ -63,13 +59,14 @@ _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
 )
 
 
-def _tell_stall(model: str, asked: ConformRequest, json: str | None, stall: WorkerStalled) -> None:
-    """Say why the command ends without a result. This runs in a fork."""
-    lines = [f"inconclusive: {stall}", *doubt_lines(stall_doubts(stall))]
-    os.write(2, "".join(f"\n{line}" for line in lines).encode(errors="replace") + b"\n")
-    asked = replace(asked, against=asked.against or find(model).only_implementation())
-    JsonOutput(json).write(_without_result(model, asked, str(stall)), stall_doubts(stall))
-    sys.stdout.flush()
+def _unanswered(
+    model: str, asked: ConformRequest, json: str | None, reason: str, doubts: Sequence[Omission]
+) -> None:
+    """Write the JSON object of a campaign whose process has hung or died."""
+    if json is not None:
+        with running_user_code():
+            asked = replace(asked, against=asked.against or find(model).only_implementation())
+        JsonOutput(json).write(_without_result(model, asked, reason), doubts)
 
 
 def _on_interrupt(model: str, against: str | None, cover: str | None, **options: Any) -> None:
@@ -98,26 +95,25 @@ def command(
 ) -> Result[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
     output = JsonOutput(json)
-    tell_stall = partial(_tell_stall, model, ConformRequest(against or "", cover), json)
-    with watched_by_fork(tell_stall) if is_quorate_command() else nullcontext():
-        result = conform(
-            model,
-            set_,
-            flaws=flaw,
-            against=against,
-            instance=instance,
-            cfg=cfg,
-            cover=cover,
-            beyond=beyond,
-            schedules=schedules,
-            runs=runs,
-            stages=stages,
-            seed=seed,
-            workers=workers,
-            max_states=max_states,
-            time_limit=time_limit,
-            trace_dir=trace_dir,
-        )
+    continue_in_fork(partial(_unanswered, model, ConformRequest(against or "", cover), json))
+    result = conform(
+        model,
+        set_,
+        flaws=flaw,
+        against=against,
+        instance=instance,
+        cfg=cfg,
+        cover=cover,
+        beyond=beyond,
+        schedules=schedules,
+        runs=runs,
+        stages=stages,
+        seed=seed,
+        workers=workers,
+        max_states=max_states,
+        time_limit=time_limit,
+        trace_dir=trace_dir,
+    )
     return show(result, output, _details)
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -15,7 +16,7 @@ from ...api.functions.interleave import MOST_PREEMPTIONS, InterleavingReport, in
 from ...checkers.code.interleaving import Interleaving
 from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.search import TIME_LIMIT
-from ...support.omissions import INTERRUPTION
+from ...support.omissions import INTERRUPTION, Omission
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
@@ -29,6 +30,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
+from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import show, to_copy, window
 from ..terminal.status import guarded
 
@@ -52,6 +54,12 @@ def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
     JsonOutput(json).write(report.document(), [INTERRUPTION])
 
 
+def _unanswered(program: str, json: str | None, _: str, doubts: Sequence[Omission]) -> None:
+    """Write the JSON object of a search whose process has hung or died."""
+    report = InterleavingReport(program, Interleaving(omissions=tuple(doubts)))
+    JsonOutput(json).write(report.document(), doubts)
+
+
 @guarded(interrupted=_on_interrupt, doing="trying schedules")
 def command(
     program: Annotated[str, typer.Argument(metavar="FILE.py:FUNCTION", help=_PROGRAM)],
@@ -73,6 +81,7 @@ def command(
     output = JsonOutput(json)
     saved = None if schedule is None else SavedSchedule.read(schedule)
     with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), str(seed))
+    continue_in_fork(partial(_unanswered, program, json))
     result = interleave(
         program,
         faults=fault,

@@ -18,6 +18,7 @@ from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
+from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import heading, more, show
 from ..terminal.status import guarded
 
@@ -51,6 +52,8 @@ def command(
 ) -> Result[MutationReport]:
     """Introduce mistakes one at a time and report those that no check detects."""
     output = JsonOutput(json)
+    if against or most or tests:
+        continue_in_fork()
     result = api.mutate(
         model, instances=instance, against=against, most=most, tests=tests, workers=workers
     )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -15,6 +17,7 @@ from ...api.results import Result
 from ...api.running.replay import files_of
 from ...api.running.replay_verdict import FinishedReplay, ReplayedFile, replay_document, unfinished
 from ...support.errors import UsageError
+from ...support.omissions import Omission
 from ...support.results import Status
 from ...traces.itf.document import read_document
 from ..rendering.nodes import described_on_nodes
@@ -30,6 +33,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
+from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import present
 from ..terminal.status import guarded
 
@@ -38,6 +42,18 @@ def _on_interrupt(
     traces: Sequence[Path], against: str | None = None, json: str | None = None, **_: Any
 ) -> None:
     JsonOutput(json).write(replay_document(unfinished(traces), against, Status.INCONCLUSIVE))
+
+
+def _unanswered(
+    traces: Sequence[Path],
+    against: str | None,
+    json: str | None,
+    reason: str,
+    doubts: Sequence[Omission],
+) -> None:
+    """Write the JSON object of replays whose process has hung or died."""
+    outcomes = [replace(outcome, reason=reason) for outcome in unfinished(traces)]
+    JsonOutput(json).write(replay_document(outcomes, against, Status.INCONCLUSIVE), doubts)
 
 
 EPILOG = """\
@@ -69,6 +85,8 @@ def command(
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     with_hash_seed(next(_hash_seeds(traces), ""))
+    if against or fixed:
+        continue_in_fork(partial(_unanswered, traces, against, json))
     model = optional_model_name(model, cfg)
     return replay_all(
         traces, against=against, json=json, model=model, fixed=fixed, trace_dir=trace_dir

@@ -36,6 +36,7 @@ from ..terminal.options import (
     path_option,
 )
 from ..terminal.outputs import OutputTarget
+from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import ScreenSection, present
 from ..terminal.status import guarded
 
@@ -61,6 +62,7 @@ def command(
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     out = out or DEFAULT_OUT
     output = OutputTarget(str(out), "--out")
+    continue_in_fork()
     result = api.report(
         models or None,
         set_,

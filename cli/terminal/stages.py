@@ -43,9 +43,15 @@ def begin(stage: str, since: float | None = None) -> None:
 
     `since` is the time of the last output; the default is now.
     """
-    global _speaks, _shown, _began
+    global _shown, _began
     _shown = _began = time.perf_counter() if since is None else since
     _stages[:] = [_ProgressStage(stage, _began)]
+    resume()
+
+
+def resume() -> None:
+    """Report the stages from this process, which may be a fork of the one that has begun."""
+    global _speaks
     _speaks = True
     # The watcher must not receive a signal that the main thread has blocked.
     before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
@@ -67,10 +73,13 @@ def end() -> None:
     erase()
 
 
-def erase() -> None:
-    """Take the last stage off a terminal, before something else is written there."""
+def erase(*, always: bool = False) -> None:
+    """Take the last stage off a terminal, before something else is written there.
+
+    Set `always` if another process may have written it.
+    """
     global _on_screen
-    if _on_screen:
+    if _on_screen or (always and sys.stderr.isatty()):
         _on_screen = False
         _put("\r\x1b[K")
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import functools
+import mmap
 import os
 import sys
 import traceback
@@ -93,6 +94,16 @@ class _ExitWithStatus(SystemExit):
     """Ends the process with a `Status`. Any other SystemExit would give a status no meaning."""
 
 
+_has_quit: bytearray | mmap.mmap = bytearray(1)
+
+
+def share_status() -> Callable[[], bool]:
+    """Return a function that tells if a later fork has ended through `quit_with`."""
+    global _has_quit
+    _has_quit = shared = mmap.mmap(-1, 1)
+    return lambda: bool(shared[0])
+
+
 def quit_with(status: Status) -> NoReturn:
     """Exit. Success becomes a usage error if the command's only output was lost."""
     end()
@@ -103,6 +114,7 @@ def quit_with(status: Status) -> NoReturn:
         status = Status.USAGE
     _lost.clear()
     _files.clear()
+    _has_quit[0] = True
     raise _ExitWithStatus(int(status))
 
 

@@ -14,6 +14,7 @@ from contextvars import ContextVar
 from functools import cached_property
 from typing import Any
 
+from ..older_threads import note_if_older
 from ..user_errors import modules_behind
 
 _is_handed_over = ContextVar("is_handed_over", default=False)
@@ -27,8 +28,12 @@ class Bystanders:
         self.threads = weakref.WeakSet({threading.main_thread()} - {threading.current_thread()})
 
     def are_calling(self, arguments: tuple[Any, ...]) -> bool:
-        """True in their threads, but for work that a session has sent or that runs its code."""
-        if not self.threads or threading.current_thread() not in self.threads:
+        """True in their threads, but for work that a session has sent or that runs its code.
+
+        A thread that is older than the test counts as theirs when it raises, with a doubt.
+        """
+        is_known = bool(self.threads) and threading.current_thread() in self.threads
+        if not (is_known or _ends_older_thread(arguments)):
             return False
         if _is_handed_over.get():
             return False
@@ -49,6 +54,14 @@ class Bystanders:
     @cached_property
     def _modules(self) -> set[str]:
         return modules_behind(self._adapter) - {"__main__"}
+
+
+def _ends_older_thread(arguments: tuple[Any, ...]) -> bool:
+    """True for the report of an exception that ends a thread which is older than the test."""
+    report = arguments[0] if arguments else None
+    if type(report) is not threading.ExceptHookArgs or report.exc_type is SystemExit:
+        return False
+    return report.exc_value is not None and note_if_older(report.exc_value)
 
 
 def hand_over(schedule: Callable[[], Any]) -> Any:

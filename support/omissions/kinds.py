@@ -662,6 +662,11 @@ class OmissionKind(BaseKind):
         "{} has changed since it was imported, so its earlier code was tested",
         "reload the module, or give the code's name in place of the object",
     )
+    OLDER_THREAD = (
+        _DOUBT,
+        "a thread that is older than this call raised {}, and may be the caller's or the code's",
+        "give the code's name in place of the object, so that it runs in a process of its own",
+    )
     UNUSED_RELEASE = (
         _DOUBT,
         "{} was not used, since this process had imported that library",

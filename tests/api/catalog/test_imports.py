@@ -89,19 +89,19 @@ def test_bytecode_of_the_same_time_and_size_is_not_trusted(stays_imported, monke
     assert outcome() == "diverged"
 
 
-def test_a_patch_stays_in_force_when_a_file_is_saved_unchanged():
+def test_a_patch_is_in_force_for_an_object_and_not_for_a_name():
     import_module("adding").STEP = 2
-    assert outcome() == "diverged"
+    assert outcome() == "conforms"
     Path("adding.py").touch()
-    assert outcome() == "diverged"
+    assert outcome(against=import_module("driver").Adapter) == "diverged"
 
 
 @pytest.mark.parametrize("refresh", [reload, lambda module: sys.modules.pop(module.__name__)])
 def test_the_importers_of_a_reloaded_module_are_imported_again(refresh):
-    assert outcome() == "conforms"
-    write("adding.py", WRONG)
-    refresh(sys.modules["adding"])
-    assert outcome() == "diverged"
+    assert api.check("tally.py", engine="python")
+    write("pace.py", PACE.replace("1", "3"))
+    refresh(sys.modules["pace"])
+    assert api.check("tally.py", engine="python").outcome == "violated"
 
 
 def test_an_edit_outside_the_project_counts(tmp_path, monkeypatch):
@@ -121,7 +121,6 @@ def test_projects_may_have_namespace_packages_of_the_same_name(monkeypatch):
     assert outcome() == "conforms"
     assert outcome("../other/tally.py", "../other/driver.py:Adapter") == "diverged"
     assert outcome() == "conforms"
-    del sys.modules["sums"]
 
 
 def test_the_caller_does_not_get_the_modules_of_another_project():
@@ -210,14 +209,23 @@ def test_a_file_beside_the_spec_that_hides_one_beside_the_adapter_is_a_doubt():
     assert doubted_files(against="../other/driver.py:Adapter") == ["adding.py"]
 
 
-def test_a_constant_that_may_have_been_edited_since_its_import_is_a_doubt():
+def test_a_constant_of_the_code_that_was_edited_since_its_import_counts():
     import_module("adding")
     write("adding.py", RIGHT.replace("STEP = 1", "STEP = 2"))
-    assert doubted_files() == ["adding.py"]
+    assert outcome() == "diverged"
 
 
-def test_a_module_that_only_an_earlier_project_has_is_a_doubt():
+def test_a_constant_of_a_spec_that_may_have_been_edited_since_its_import_is_a_doubt():
+    write("pace.py", "STEP = 1\ndef step() -> int: return STEP\n")
+    import_module("pace")
+    write("pace.py", "STEP = 3\ndef step() -> int: return STEP\n")
+    doubts = api.check("tally.py", engine="python").doubts
+    assert [doubt.kind.name for doubt in doubts if "pace.py" in doubt.subject] == ["OTHER_MODULE"]
+
+
+def test_code_does_not_get_a_module_that_only_an_earlier_project_has():
     make_project("../other", RIGHT)
     os.remove("adding.py")
     assert doubted_files("../other/tally.py", "../other/driver.py:Adapter") == []
-    assert doubted_files() == ["../other/adding.py"]
+    with pytest.raises(api.UsageError, match="No module named 'adding'"):
+        outcome()

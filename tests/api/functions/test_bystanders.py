@@ -9,10 +9,11 @@ import pytest
 from quorate.tests.api.catalog.test_imports import outcome, project, write  # noqa: F401
 
 WAITING = """
-import asyncio, queue
+import asyncio, os, queue
 import driver
 
 steps = queue.Queue()
+CALLER = os.getpid()
 
 def fail(): raise KeyError
 
@@ -21,7 +22,7 @@ class Adapter(driver.Adapter):
         super().apply(*step)
         self.send()
         steps.put(step)
-        steps.join()
+        if os.getpid() == CALLER: steps.join()  # A fork has no thread that answers.
 
     def send(self): pass
 """

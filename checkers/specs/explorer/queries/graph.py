@@ -52,6 +52,9 @@ class StateGraph:
     _rows: Rows = field(repr=False)
     _expansion: _EdgeEnumerator = field(repr=False)
 
+    def __getstate__(self) -> dict[str, object]:
+        return {name: value for name, value in vars(self).items() if name != "_successors"}
+
     @property
     def states(self) -> int:
         """The number of states."""
@@ -193,6 +196,32 @@ class _EdgeEnumerator:
     def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
         """The successors of states, one state after another, and how many each action has."""
         return self._expand(rows)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return _LaterEnumerator, (self.compiled.instance,)
+
+
+class _LaterEnumerator:
+    """An `_EdgeEnumerator` of another process. Its machine code is made when it is first used."""
+
+    def __init__(self, instance: Instance) -> None:
+        self._instance = instance
+
+    @cached_property
+    def _made(self) -> _EdgeEnumerator:
+        compiled = CompiledCheck.of(self._instance, (), False)
+        return _EdgeEnumerator(compiled, LabelledStepper.of(self._instance))
+
+    def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
+        return self._made(rows)
+
+    def __getattr__(self, name: str) -> object:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return getattr(self._made, name)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return _LaterEnumerator, (self._instance,)
 
 
 class _StateNumbering:

@@ -1,0 +1,1 @@
+"""Runs code that is named by a path or a name in a process of its own."""

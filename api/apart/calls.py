@@ -1,0 +1,187 @@
+"""Runs a function of the API in a fork, if the code that it tests is given by a name."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import functools
+import importlib
+import inspect
+import os
+import sys
+import traceback
+import weakref
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from types import ModuleType
+from typing import Any, ParamSpec, TypeVar
+
+from ...checkers.errors import SpecProblem
+from ...language.base.diagnostics import SpecErrors
+from ...support import keeper
+from ...support.errors import UsageError
+from ...support.limits import LimitReached
+from ...support.results import CommandResult
+from ..calls import errors_of_library
+from ..catalog.imports import has_started_afresh, is_for_command, start_afresh
+from ..catalog.objects import module_of
+from ..observer import Observer, current_observer, observed_by
+from ..programs import ending_programs
+from ..progress import CallbackObserver
+from ..results import Counterexample, Result
+from . import pickling, relay
+from .supervision import SupervisedFork, flush_streams
+
+P = ParamSpec("P")
+R = TypeVar("R", bound=CommandResult[Any])
+Arguments = Mapping[str, Any]
+
+_ENGINES = tuple(
+    f"quorate.{folder}."
+    for folder in ("api", "checkers", "harness", "language", "reports", "traces")
+)
+_EXPECTED = UsageError, SpecErrors, SpecProblem, LimitReached, KeyboardInterrupt
+_wanted: list[str] = []
+"""The modules that the last fork had to import. The next one inherits them."""
+
+
+def is_name(code: object) -> bool:
+    """True for code that is given by a path or a name."""
+    return isinstance(code, str | os.PathLike)
+
+
+def apart_if(
+    names_code: Callable[[Arguments], bool], *, callbacks: tuple[str, ...] = ()
+) -> Callable[[Callable[P, R]], Callable[P, R]]:
+    """Decorate a function below `api_function`, so that it runs in a fork for some arguments.
+
+    Its keywords `callbacks` are called in the caller's process. A command needs no further fork.
+    """
+
+    def decorate(function: Callable[P, R]) -> Callable[P, R]:
+        signature = inspect.signature(function)
+
+        @functools.wraps(function)
+        def call(*args: P.args, **kwargs: P.kwargs) -> R:
+            bound = signature.bind(*args, **kwargs)
+            bound.apply_defaults()
+            if is_for_command() or has_started_afresh() or not names_code(bound.arguments):
+                return function(*args, **kwargs)
+            # The caller expects to find an iterator used up.
+            arguments = {
+                name: list(value) if isinstance(value, Iterator) else value
+                for name, value in bound.arguments.items()
+            }
+            result: R = _CallApart(function, arguments, callbacks).result()
+            return result
+
+        return call
+
+    return decorate
+
+
+class _CallApart:
+    """One call, in both processes."""
+
+    def __init__(
+        self, function: Callable[..., Any], arguments: Arguments, callbacks: tuple[str, ...]
+    ) -> None:
+        self._function = function
+        self._arguments = arguments
+        self._callbacks = [name for name in callbacks if arguments[name] is not None]
+        self._given = list(_specs_in(arguments.values()))
+        self._answer: tuple[str, Callable[[], Any]] | None = None
+
+    def result(self) -> Any:
+        """Fork, and return what the function returns there, or raise what it raises."""
+        _import_wanted()
+        keeper.family()  # Servers outlast the fork.
+        with pickling.sharing(self._given):
+            caller = os.getpid()
+            fork = SupervisedFork()
+            try:
+                if fork.start():
+                    self._serve(relay.Sender(fork.pipe))
+                else:
+                    fork.wait(self._receive)
+            finally:
+                if os.getpid() != caller:  # Whatever happens, a fork never returns to the caller.
+                    os._exit(0)
+                fork.close()
+            if self._answer is None:
+                raise fork.without_answer()
+            kind, load = self._answer
+            if kind == "error":
+                raise load()
+            return load()
+
+    def _receive(self, message: bytes) -> None:
+        kind, load = relay.received(message)
+        if kind == "progress":
+            relay.show_progress(load())
+        elif kind == "modules":
+            _wanted[:] = load()
+        elif kind in self._callbacks:
+            self._arguments[kind](load())
+        elif self._answer is None:  # An interrupt may follow a result.
+            self._answer = kind, load
+
+    def _serve(self, sender: relay.Sender) -> None:
+        """Do the work in the fork, and send its result or its error."""
+        _forget_exit_functions()
+        inherited = set(sys.modules)
+        try:
+            sender.send("result", self._work(sender))
+        except BaseException as error:  # noqa: BLE001 - raised again in the parent
+            if not isinstance(error, _EXPECTED):
+                frames = "".join(traceback.format_tb(error.__traceback__))
+                error.add_note(f"In the process that ran the code:\n{frames}")
+            sender.send("error", error)
+        atexit._run_exitfuncs()
+        sender.send("modules", [name for name in list(sys.modules) if _is_wanted(name, inherited)])
+        flush_streams()
+
+    def _work(self, sender: relay.Sender) -> Any:
+        start_afresh(_modules_of(self._given))
+        observer = Observer()
+        if isinstance(current_observer(), CallbackObserver):
+            observer = CallbackObserver(functools.partial(sender.send, "progress"))
+        relayed = {name: functools.partial(sender.send, name) for name in self._callbacks}
+        with observed_by(observer), errors_of_library(), ending_programs():
+            return self._function(**{**self._arguments, **relayed})
+
+
+def _specs_in(values: Iterable[object]) -> Iterator[object]:
+    """The classes of specs among some arguments, and the classes and claims behind traces."""
+    for value in values:
+        if isinstance(value, type):
+            yield value
+        elif isinstance(value, Result):
+            yield from _specs_in(value.counterexamples)
+        elif isinstance(value, Counterexample):
+            yield from (*value.model.classes[:1], *value.model.outside.values())
+        elif isinstance(value, list | tuple | set | frozenset):
+            yield from _specs_in(value)
+
+
+def _modules_of(given: Iterable[object]) -> Iterator[ModuleType]:
+    for value in given:
+        yield from map(module_of, getattr(value, "__mro__", [value]))
+
+
+def _forget_exit_functions() -> None:
+    """Keep the fork from cleaning up what is the caller's, such as a temporary folder."""
+    atexit._clear()
+    finalizers: Any = weakref.finalize
+    finalizers._registry.clear()
+    finalizers._registered_with_atexit = False
+
+
+def _is_wanted(name: str, inherited: set[str]) -> bool:
+    return name not in inherited and name.startswith(_ENGINES)
+
+
+def _import_wanted() -> None:
+    """Load what the last fork has loaded. A process that makes only one call is spared that."""
+    while _wanted:
+        with contextlib.suppress(ImportError):
+            importlib.import_module(_wanted.pop(0))

@@ -1,0 +1,57 @@
+"""Moves a command that runs code into a fork. The first process only waits for its end."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from typing import NoReturn
+
+from ...support.limits import LimitReached
+from ...support.omissions import Omission, doubt_lines
+from ...support.results import Status
+from . import stages
+from .interrupts import is_quorate_command
+from .observer import say
+from .status import quit_with, share_status
+
+Unanswered = Callable[[str, Sequence[Omission]], object]
+"""Writes the JSON object of a command that has no result, from the reason and the doubts."""
+
+
+def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
+    """Return only in the fork. If that hangs or dies, the command says so and is inconclusive."""
+    if not is_quorate_command():
+        return
+    from ...api.apart.supervision import SupervisedFork
+    from ...harness.outside import stall_doubts
+    from ...support.stalls import WorkerStalled
+
+    has_quit = share_status()
+    was_speaking = stages.speaks()
+    fork = SupervisedFork()
+    if fork.start():
+        if was_speaking:
+            stages.resume()
+        return
+    stages.end()
+    try:
+        with closing(fork):
+            fork.wait(lambda _: None)
+    except WorkerStalled as stall:
+        _give_up(stall, stall_doubts(stall), unanswered)
+    code = fork.exit_code
+    # Only the statuses of a verdict are in doubt: `os._exit(0)` in the code is no pass.
+    if code in tuple(Status) and (has_quit() or code not in (Status.HOLDS, Status.VIOLATED)):
+        os._exit(code or 0)
+    error = fork.without_answer()
+    if not isinstance(error, LimitReached):
+        raise error
+    _give_up(error, (), unanswered)
+
+
+def _give_up(error: LimitReached, doubts: Sequence[Omission], unanswered: Unanswered) -> NoReturn:
+    stages.erase(always=True)
+    say("\n".join([f"inconclusive: {error}", *doubt_lines(doubts)]))
+    unanswered(str(error), doubts)
+    quit_with(Status.INCONCLUSIVE)
