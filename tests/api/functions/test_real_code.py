@@ -242,7 +242,7 @@ def test_a_schedule_that_passes_under_other_hashes_is_doubted(
 
 def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
     def installed(package, version):
-        metadata = tmp_path / version / f"{package}-{version}.dist-info"
+        metadata = tmp_path / version / "site-packages" / f"{package}-{version}.dist-info"
         metadata.mkdir(parents=True, exist_ok=True)
         (metadata / "RECORD").write_text(f"{package}.py,,\n")
         (metadata.parent / f"{package}.py").write_text(f"VERSION = {version}\n")
@@ -256,8 +256,7 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
     Path("program.py").write_text("from shop import VERSION\ndef run(): assert VERSION == 2\n")
     assert outcome("shop==2") == ("nothing found", [])
     assert outcome("shop==1") == ("failed", [])
-    monkeypatch.syspath_prepend(tmp_path / "2")
-    monkeypatch.setattr("sys.dont_write_bytecode", False)  # which shows that it is not edited
+    monkeypatch.syspath_prepend(tmp_path / "2" / "site-packages")
     import_module("shop")
     assert outcome("shop==1") == ("nothing found", [OmissionKind.UNUSED_RELEASE])
 
