@@ -137,7 +137,7 @@ def test_a_session_repeats_exactly():
 
 @pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])
 def test_the_command_fixes_the_order_of_sets_of_strings(tmp_path, monkeypatch, given, used):
-    (tmp_path / "spec.py").write_text("import os; print('seed', os.environ['PYTHONHASHSEED'])")
+    (tmp_path / "spec.py").write_text("import os; print('seed ' + os.environ['PYTHONHASHSEED'])")
     monkeypatch.setenv("PYTHONHASHSEED", given)
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "conform"]
     ran = subprocess.run([*command, "spec.py"], cwd=tmp_path, capture_output=True, text=True)

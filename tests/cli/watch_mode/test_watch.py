@@ -106,7 +106,7 @@ def test_its_end_is_that_of_the_run(quorate, monkeypatch, tmp_path, number, stat
     save("slow.py", SLOW)
     with watching("interleave", "slow.py:f") as watcher:
         sleeping = watcher.until("sleeping")
-        assert psutil.Process(int(sleeping.split()[-2])).parent().ppid() == watcher.pid
+        assert psutil.Process(int(sleeping.split()[-2])).parents()[2].pid == watcher.pid
         watcher.send_signal(number)
         assert watcher.wait() == status
         assert have_ended(sleeping)
