@@ -6,7 +6,6 @@ import atexit
 import contextlib
 import functools
 import importlib
-import inspect
 import os
 import sys
 import traceback
@@ -18,6 +17,7 @@ from typing import Any, ParamSpec, TypeVar
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
 from ...support import keeper
+from ...support.annotations import signature_of
 from ...support.errors import UsageError
 from ...support.limits import LimitReached
 from ...support.results import CommandResult
@@ -58,7 +58,7 @@ def apart_if(
     """
 
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
-        signature = inspect.signature(function)
+        signature = signature_of(function)
 
         @functools.wraps(function)
         def call(*args: P.args, **kwargs: P.kwargs) -> R:
