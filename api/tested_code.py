@@ -60,7 +60,7 @@ def files_behind(module: ModuleType) -> TestedCode:
     """
     folders = _folders_of(module)
     files = set()
-    doubts = []
+    doubts: list[Omission] = []
     names = [module.__name__]
     for name in names:  # It grows on the way.
         if name.partition(".")[0] in sys.stdlib_module_names and name != module.__name__:

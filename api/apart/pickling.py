@@ -137,7 +137,7 @@ class _Pickler(pickle.Pickler):
 
     def _named_object(self, value: object, name: str) -> Any:
         """The recipe for an object that asks to be looked up by a name, as a cached function."""
-        module = pickle.whichmodule(value, name)
+        module = str(getattr(value, "__module__", "builtins"))
         if self._start.is_new(module) or _looked_up(module, name) is not value:
             return _remote(value)
         return name
