@@ -27,6 +27,7 @@ TURNING_FAILURES = frozenset(
 
 BUG_KINDS = {
     OmissionKind.MISSING_GUARD: "breaks a claim",
+    OmissionKind.REPEATED_MISTAKE: "breaks a claim",
     OmissionKind.WRONG_RESULT: "returns a wrong result",
 }
 """The doubts that are failures in a strict project, each with what it says of the code."""
@@ -105,7 +106,8 @@ def gravest_first(omissions: Iterable[Omission]) -> list[Omission]:
 def bug_phrase(omissions: Iterable[Omission]) -> str:
     """Say what doubts show the code to do, as in "breaks a claim"; empty if they show no bug."""
     kinds = {omission.kind for omission in omissions if omission.is_doubt}
-    return " and ".join(phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
+    phrases = (phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
+    return " and ".join(dict.fromkeys(phrases))
 
 
 def doubt_text(doubt: Omission) -> str:

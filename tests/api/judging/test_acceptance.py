@@ -228,20 +228,28 @@ def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project
     assert quorate("ci", "--no-cache").status == 3
 
 
-def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doubt):
-    with_doubt(OmissionKind.MISSING_GUARD.of("of spill"))
+@pytest.mark.parametrize(
+    ("kind", "bug"),
+    [
+        (OmissionKind.MISSING_GUARD, "breaks a claim"),
+        (OmissionKind.REPEATED_MISTAKE, "breaks a claim"),
+        (OmissionKind.WRONG_RESULT, "returns a wrong result"),
+    ],
+)
+def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doubt, kind, bug):
+    with_doubt(kind.of("of spill"))
     project(LARGE, CODE, strict=False)
     ran = quorate("ci", "--no-cache", "--markdown", "m")
     lines = ran.out.splitlines()
     assert ran.status == 0
-    assert lines[0].startswith("passed: but the code breaks a claim")
+    assert lines[0].startswith(f"passed: but the code {bug}")
     assert "of spill" in lines[1]
-    assert lines[-1].startswith("The code breaks a claim")
+    assert lines[-1].startswith(f"The code {bug}")
     assert "conforms" not in ran.out
-    assert Path("m").read_text().startswith("## Quorate: the code breaks a claim")
-    assert quorate("report", "--no-cache", "--trials", 0).out.startswith("The code breaks a claim")
+    assert Path("m").read_text().startswith(f"## Quorate: the code {bug}")
+    assert quorate("report", "--no-cache", "--trials", 0).out.startswith(f"The code {bug}")
     page = Path("quorate-report.html").read_text()
-    assert '<h2 class="bad">✗ The code breaks a claim</h2>' in page
+    assert f'<h2 class="bad">✗ The code {bug}</h2>' in page
     assert "Nothing wrong was found" not in page
     assert "The code does what the design says" not in page
 
