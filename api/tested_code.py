@@ -17,7 +17,7 @@ from ..support.files import from_here
 from ..support.omissions import Omission, OmissionKind
 from ..support.results import TestedCode
 from .catalog.edits import file_digest
-from .catalog.imports import is_outdated
+from .catalog.imports import is_outdated, may_hold_old_data
 from .catalog.loading import source_folders
 from .observer import current_observer
 
@@ -84,6 +84,9 @@ def _doubts(name: str, file: str, own: str, folders: Sequence[str]) -> Iterator[
         yield OmissionKind.HIDDEN_FILE.of(f"{from_here(file)} in place of {from_here(own)}")
     if is_outdated(name):
         yield OmissionKind.EDITED_FILE.of(from_here(file))
+    if may_hold_old_data(name):
+        reason = "was imported with the given class, and keeps the data that it read then"
+        yield OmissionKind.OTHER_MODULE.of(f"{from_here(file)} {reason}")
 
 
 def _imports_of(name: str) -> Iterator[str]:

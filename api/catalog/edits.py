@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import functools
 import hashlib
 import marshal
 import os
+import re
 import sys
 import warnings
 from collections.abc import Iterable, Iterator
@@ -15,10 +17,12 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 
 from ...harness.user_errors import is_own
+from ...language.base.sources import module_syntax
 from ...language.cpython.reachable_code import nested
 from ...support.system import process_start
 
 _BYTECODE_HEADER = 16  # bytes
+_READING = re.compile(r"(?:\b|_)(?:open|read|load|getenv|environ)(?:\b|_)")
 _STARTED = process_start()
 
 
@@ -58,6 +62,17 @@ def may_be_old(spec: ModuleSpec) -> bool:
         return os.stat(str(spec.origin)).st_ctime >= _STARTED
     except OSError:
         return False
+
+
+def reads_on_import(module: ModuleType) -> bool:
+    """True if a module, outside its functions, calls something whose name says that it reads."""
+    nodes: list[ast.AST] = [module_syntax(module)]
+    for node in nodes:  # It grows on the way.
+        if isinstance(node, ast.Call) and _READING.search(ast.unparse(node.func)):
+            return True
+        if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda):
+            nodes += ast.iter_child_nodes(node)
+    return False
 
 
 def is_old(function: FunctionType) -> bool:

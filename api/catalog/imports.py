@@ -34,6 +34,7 @@ from .edits import (
     has_old_function,
     is_old,
     may_be_old,
+    reads_on_import,
     remove_old_bytecode,
 )
 from .objects import held_modules
@@ -214,6 +215,7 @@ class FreshStart:
                 with contextlib.suppress(Exception):  # A proxy among its globals raises anything.
                     roots.update(imported_by(name))
         kept = _with_imports(roots & _imported.keys(), _imported)
+        self.kept = kept
         self._forgotten = {name: _imported[name] for name in _imported.keys() - kept}
         for name in self._forgotten:
             _forget(name)
@@ -314,6 +316,13 @@ def is_outdated(name: str) -> bool:
     if _current is None or record is None or sys.modules.get(name) is not record.module:
         return False
     return record.is_edited or has_old_function(record.module)
+
+
+def may_hold_old_data(name: str) -> bool:
+    """True for a module that a fork has kept with a given class, and that read data on import."""
+    if _start is None or name not in _start.kept or _start.is_new(name):
+        return False
+    return name in sys.modules and reads_on_import(sys.modules[name])
 
 
 def require_unedited(spec: type[Spec]) -> None:

@@ -67,6 +67,15 @@ def test_each_call_imports_the_code_with_its_data_as_they_are_now(call):
     assert call().status is api.Status.VIOLATED
 
 
+@pytest.mark.parametrize("code", [RIGHT, READING], ids=["plain", "reading"])
+def test_code_that_stays_imported_with_the_given_spec_is_doubted_if_it_has_read_data(code):
+    write("adding.py", code)
+    write("step.txt", "1")
+    write("both.py", SPEC + ADAPTER)
+    doubts = conformed(import_module("both").Tally).doubts
+    assert any("keeps the data" in doubt.subject for doubt in doubts) == (code is READING)
+
+
 def test_the_caller_neither_imports_the_code_nor_gets_its_classes():
     write("adding.py", "class Odd: pass\ndef added(count): return Odd()\n")
     write("program.py", "import adding\ndef main(): raise ValueError(adding.Odd())\n")
