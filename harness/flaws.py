@@ -124,12 +124,16 @@ class FlawTester:
             if is_cleared or whole.finding.evidence is FlawEvidence.FLAWED:
                 return replace(judged, finding=whole.finding, allowed=False, blind="")
             return judged
+        steps = twice_around(trace)
         if not is_cleared:
-            if not whole.is_told_by_result or len(trace.meta.flaws) > 1:
+            if not whole.told_by_result:
                 return judged
+            if whole.told_by_result[-1] < len(steps.labels) or len(trace.meta.flaws) > 1:
+                # What a result has shown may be lost again in a later step.
+                hidden = "only results tell the designs apart, and not the state that they end in"
+                return _not_shown(replace(judged, allowed=False), judged.blind or hidden)
             detail = "it returns the correct design's result where the flawed design has another"
             judged = replace(_with(judged, FlawEvidence.CORRECT, detail), allowed=False, blind="")
-        steps = twice_around(trace)
         places = [_place(step, steps.labels[step - 1]) for step in whole.unrelated[:1]]
         notes = [f"apart from this mistake, the code differs from the spec {at}" for at in places]
         doubts = list(dict.fromkeys(whole.doubts))

@@ -49,13 +49,13 @@ _Option = tuple[Label, State]
 class WholeTraceResult:
     """The `finding` that keeps the code from being cleared, if there is one.
 
-    With `is_told_by_result`, the code has returned the correct design's result where the flawed
-    design has another, and its results count. `unrelated` are the steps at which it began to differ
-    in ways that cannot hide the mistake.
+    In the steps `told_by_result`, the code has returned the correct design's result where the
+    flawed design has another, and its results count. `unrelated` are the steps at which it began to
+    differ in ways that cannot hide the mistake.
     """
 
     finding: FlawFinding | None = None
-    is_told_by_result: bool = False
+    told_by_result: list[int] = field(default_factory=list)
     unrelated: list[int] = field(default_factory=list)
     doubts: list[Omission] = field(default_factory=list)
 
@@ -259,7 +259,8 @@ class _Walk:
         elif new and shown == before:
             told = "it ignores a step that the correct design takes"
         else:
-            self._found.unrelated += [self._step] if new else []
+            if new:
+                self._found.unrelated.append(self._step)
             return
         raise self._not_cleared(told, shown, differences)
 
@@ -284,7 +285,8 @@ class _Walk:
         is_contested = not flawed or any(answer(value)[1] for value in flawed)
         is_as_flawed = any(not result_differences(value, result) for value in flawed)
         if not differences:
-            self._found.is_told_by_result |= counts and bool(flawed) and not is_as_flawed
+            if counts and flawed and not is_as_flawed:
+                self._found.told_by_result.append(self._step)
         elif is_as_flawed:
             raise self._relapse(shown, differences, may_be_accident=not counts)
         elif counts and is_contested:

@@ -236,3 +236,24 @@ def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
     replays = [job for job in ran.json["implementations"] if job["engine"] == "replay"]
     assert (ran.status, [job["result"]["verdict"] for job in replays]) == (0, ["doubted"])
+
+
+def test_a_right_result_does_not_vouch_for_later_steps(quorate):
+    returns = (
+        "            self.saved = 1\n",
+        "            self.saved = 1\n        return self.saved\n",
+    )
+    spec = edited(INVOICES, ("def issue(self) -> None", "def issue(self) -> int"), returns)
+    code = edited(
+        BOOKS.format(ONE_MAIL, LOSES),
+        ("saved=1)", "saved=1); return 1"),
+        ("return self.state", "return dict(self.state, saved=IGNORE)"),
+        ("import Control", "import IGNORE, Control"),
+    )
+    write(Path(), "invoices.py", spec)
+    write(Path(), "books.py", code)
+    write(Path(), "pyproject.toml", "[tool.quorate]\nstrict = true\n")
+    assert quorate("check", "invoices.py", "--flaw", "never_saves").status == 1
+    (trace,) = Path().rglob("*.itf.json")
+    ran = quorate("replay", trace, "--fixed", "--against", "books.py:Adapter", "--json", "-")
+    assert (ran.status, ran.json["traces"][0]["evidence"]) == (3, "not_shown")
