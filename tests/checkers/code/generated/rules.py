@@ -35,9 +35,10 @@ from .specs import FLAW
 _TRACE_DIR = Path("quorate-traces")
 _ABOUT_TIME = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 
-# The truth is about one instance, so no larger one is run. A split step gets the default amounts
-# of crashes and schedules, since the rules are about those. Other code has nothing to find there.
-_FULL_COUNTS = "runs=0"
+# The truth is about one instance, and right code may be wrong in a larger one. So a campaign first
+# does little work, and all in that instance. The rules are about the default amounts, which harmful
+# code gets if it has slipped through.
+_DEFAULT_COUNTS = ""
 _SMALL_COUNTS = "runs=0,crashes=12,schedules=8"
 
 
@@ -119,10 +120,10 @@ class Project:
             shutil.copy(self.unrepaired.path, _TRACE_DIR)
 
     def judge(self, case: Case) -> Finding:
-        self.attach(case)
-        counts = _FULL_COUNTS if case.is_split and case.truth.is_harmful else _SMALL_COUNTS
-        with patch.dict(os.environ, QUORATE_COUNTS=counts):
-            ending, said = _ended(case, api.ci if case.command == "ci" else self._conform)
+        ending, said = self._campaign(case, _SMALL_COUNTS)
+        may_yet_fail = ending is Ending.DOUBTED and case.is_split
+        if case.truth.is_harmful and (may_yet_fail or ending in (Ending.PASSED, Ending.UNDECIDED)):
+            ending, said = self._campaign(case, _DEFAULT_COUNTS)
         replayed = []
         if case.command == "ci" and self.subject.lists_flaw:
             replayed.append(self.flawed)
@@ -134,6 +135,11 @@ class Project:
             *self._replay_breaches(case, self.unrepaired, "replay from before a repair"),
         ]
         return Finding(case, ending, tuple(breaches))
+
+    def _campaign(self, case: Case, counts: str) -> tuple[Ending, str]:
+        self.attach(case)
+        with patch.dict(os.environ, QUORATE_COUNTS=counts):
+            return _ended(case, api.ci if case.command == "ci" else self._conform)
 
     def _conform(self) -> api.Result:
         return api.conform(self.name, workers=1, time_limit=math.inf)

@@ -57,6 +57,7 @@ def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
     )
     with project_in(tmp_path / "project", subject) as project:
         assert project.judge(case).ending is Ending.FAILED
-        monkeypatch.setattr(rules, "_SMALL_COUNTS", "runs=0,guard_steps=0")
+        for counts in "_SMALL_COUNTS", "_DEFAULT_COUNTS":
+            monkeypatch.setattr(rules, counts, "runs=0,guard_steps=0")
         breaches = project.judge(case).breaches
     assert list(map(str, breaches)) == ["rule 1, conform: harmful code passes"]
