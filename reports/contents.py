@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property
 
-from ..checkers.code.conformance.guards.result import TestedGuard
+from ..checkers.code.conformance.tested_guards import TestedGuard
 from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
 from ..support.omissions import Omission, OmissionKind, sentences, within

@@ -205,7 +205,7 @@ class ModuleInstance(TranslatableInstance):
 
     def own_unguarded(self, may_drop: DropRule) -> UnguardedSemantics:
         """See `Instance`."""
-        from .inspection.unguarded import UnguardedModule
+        from .unguarded import UnguardedModule
 
         kinds = self.source.kinds
         return UnguardedModule(self.specification, self.module_evaluator, kinds, may_drop)

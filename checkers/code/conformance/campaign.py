@@ -26,8 +26,8 @@ from ....support.stalls import WorkerStalled
 from ....traces.trace import Outcome, Setting, stored
 from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
-from .guards.result import TestedGuard, combined
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
+from .tested_guards import TestedGuard, combined
 from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
 from .wrong_results import result_group

@@ -18,9 +18,9 @@ from ....language.values.labels import Label, Trap, Trapped
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.partial_states import Named
 from ...specs.explorer.queries.graph import StateGraph
-from .guards.network import Network
-from .guards.sample import sampled_steps
 from .moves import CoverageGraph
+from .roles.network import Network
+from .roles.sample import sampled_steps
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
 _EVALUATED = 1024  # states whose steps are kept, for crashes in the walks that pass near them

@@ -22,7 +22,7 @@ from ....traces.differences import FieldDiff, unified
 from ....traces.partial_states import Named
 from ....traces.trace import Outcome, Setting, Trace
 from ..stages import CampaignStage
-from .guards.result import GuardVerdict, TestedGuard
+from .tested_guards import GuardVerdict, TestedGuard
 
 if TYPE_CHECKING:
     from ..interleaving import Interleaving

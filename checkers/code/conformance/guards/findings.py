@@ -13,8 +13,8 @@ from .....support.plurals import counted
 from .....traces.differences import state_differences
 from .....traces.trace import Outcome, Trace, TraceMeta, stored
 from ..result import Divergence, DivergenceGroup, MissingGuard
+from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph
-from .result import GuardVerdict, TestedGuard
 
 
 def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> DivergenceGroup:

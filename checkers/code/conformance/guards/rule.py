@@ -12,9 +12,9 @@ from .....language.base.kinds import Kind
 from .....language.bound_parameters import size_attributes
 from .....language.guards import Guard
 from ....specs.explorer.queries.graph import StateGraph
-from .downtime import Downtime
-from .network import Network
-from .sample import sampled_steps
+from ..roles.downtime import Downtime
+from ..roles.network import Network
+from ..roles.sample import sampled_steps
 
 
 class GuardRule:

@@ -32,11 +32,11 @@ from ....specs.explorer.queries.graph import StateGraph
 from ...stages import CampaignCounts
 from ..engine import ConformanceOptions
 from ..result import DivergenceGroup
+from ..tested_guards import GuardVerdict, TestedGuard
 from ..timeouts import StopReason, run_with_timeouts
 from .asking import GuardDriver, StepCount
 from .findings import assumed_guards, finding_of
 from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
-from .result import GuardVerdict, TestedGuard
 from .rule import GuardRule
 
 _STEPS_PER_STATE = 8
@@ -44,6 +44,7 @@ _STEPS_PER_STATE = 8
 in the searches for need together."""
 _LEAST_STATES = 200  # of any search
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
+_LONGEST = 100  # steps of a run that is explored outside the design
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
 
@@ -75,6 +76,8 @@ def check_guards(
         what = "processes" if instance.processes else "a spec without source"
         return GuardCoverage(omissions=(OmissionKind.OTHER_GUARDS.of(f"the guards of {what}"),))
     graph = UnguardedGraph(semantics, explored, rule, claims)
+    if not (graph.claims or semantics.machine.has_assertions()):
+        return GuardCoverage()
     tester = _GuardTester(graph, explored, adapter, options, StepCount(steps))
     tester.analyse(Deadline(deadline.remaining / 2))
     with outside.recording(), strict_awaiting(adapter):  # A forbidden step may well block.
@@ -248,10 +251,10 @@ class _GuardTester:
                 continue
             if self._leaves_bounds(edge):
                 continue
-            if self._done.steps >= self._done.most:
+            run = graph.run_over(edge, came)
+            if self._done.steps >= self._done.most or len(run) > _LONGEST:
                 return
             came[end] = edge
-            run = graph.run_over(edge, came)
             later = [x for x in graph.edges(end) if not self._unsent(driver, [*run, x])]
             self._ask_all(driver, run, [x for x in later if x.seen is None])
             waiting += later

@@ -11,24 +11,24 @@ from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
-from ....support.omissions import SourceLine
-from ...base.kinds import Kind
-from ...guards import DropRule, Guard, UnguardedStep
-from ...values.core import State
-from ...values.labels import Label, Trap
-from ..core import terms
-from ..core.specification import Action, Specification
-from ..core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Let, Name, Term
-from ..core.values import TRUE, Value
-from ..evaluation.errors import EvaluationError
-from ..evaluation.evaluator import Evaluator
-from ..formulas.rewriting import AND, OR, applied, copied, unfolded
-from ..observable import ObservableModule
-from ..public import exact_state, exact_value, trap_of
-from ..syntax.errors import deep_stack
-from .guards import Arguments, is_statement
-from .scopes import PartEvaluator, Scope, is_transparent
-from .texts import text_at
+from ...support.omissions import SourceLine
+from ..base.kinds import Kind
+from ..guards import DropRule, Guard, UnguardedStep
+from ..values.core import State
+from ..values.labels import Label, Trap
+from .core import terms
+from .core.specification import Action, Specification
+from .core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Let, Name, Term
+from .core.values import TRUE, Value
+from .evaluation.errors import EvaluationError
+from .evaluation.evaluator import Evaluator
+from .formulas.rewriting import AND, OR, applied, copied, unfolded
+from .inspection.guards import Arguments, is_statement
+from .inspection.scopes import PartEvaluator, Scope, is_transparent
+from .inspection.texts import text_at
+from .observable import ObservableModule
+from .public import exact_state, exact_value, trap_of
+from .syntax.errors import deep_stack
 
 _MOST_UNFOLDINGS = 2000  # Definitions that call each other twice have exponentially many.
 
