@@ -167,7 +167,7 @@ def test_a_mistake_beyond_the_bounds_is_found_repeated_and_replayed(quorate, mon
     assert again["groups"] == found["groups"]
     assert quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status == 1
     for words in (["--instance", "clearing"], ["--set", "max_items=1"], ["--cover", "paths"]):
-        assert conform(quorate, *words)["stages"] == ["transitions"]
+        assert conform(quorate, *words)["stages"] == ["transitions", "guards"]
     assert conform(quorate, "--set", "max_items=1", "--stages", "larger")["stage"] == "larger"
 
 
@@ -227,7 +227,7 @@ def test_ci_names_the_stages_that_were_not_selected(quorate):
     put("many")
     ran = quorate("ci", "--stages", "transitions,crashes")
     assert ran.status == 0
-    assert "stages that were not selected: larger, overlaps\n" in ran.out
+    assert "stages that were not selected: larger, overlaps, guards\n" in ran.out
 
 
 def test_the_cache_knows_the_instances_the_stages_and_the_seed(quorate):
