@@ -159,7 +159,7 @@ class ValueCodec:
                     return {"tag": name, "value": item}
                 return item or []  # NOTE(apalache)
             case types.UnionType(variants):
-                name = self._record_names[type(value)]
+                name = self._record_names.get(type(value), type(value).__name__)
                 variant = next(one for one in variants if one.name == name)
                 item = {f: self.encode(field_value(value, f), of) for f, of in variant.fields}
                 return {"tag": name, "value": item or []}

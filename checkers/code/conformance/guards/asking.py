@@ -122,7 +122,7 @@ class GuardDriver:
             semantics=instance.reference(),
         )
         self._run = run
-        run.start(stored(instance.parameters), self._flaws, self._graph.named(start))
+        run.start(stored(instance.parameters), self._flaws, self._graph.for_adapter(start))
 
     def ask(self, edge: Edge) -> Observation:
         """Ask for a step out of the session's state, and note the reaction in the edge.
@@ -167,11 +167,11 @@ class GuardDriver:
         graph = self._graph
         run = self._run
         assert run is not None
-        before = graph.named(edge.source)
-        after = before if edge.target is None else graph.named(edge.target)
+        ends = edge.source, edge.source if edge.target is None else edge.target
+        before, after = map(graph.named, ends)
         refusal = None
         try:
-            run.take(edge.label, before, after)
+            run.take(graph.forms.label(edge.label), *map(graph.for_adapter, ends))
         except ReplayStopped as stopped:
             if stopped.outcome not in (Outcome.STEP_REFUSED, Outcome.RAISED):
                 raise

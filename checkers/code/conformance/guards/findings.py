@@ -28,8 +28,8 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
     names = ", ".join(f"`{guard.action}: {guard.text}`" for guard in guards)
     reason = f"{claim} is false in the code's own state after {counted(len(run), 'step')}"
     variables = tuple(graph.semantics.variables)
-    states = (*(graph.states[step.source] for step in run), last.values)
-    labels = tuple(step.label for step in run)
+    states = tuple(map(graph.forms.state, (*(graph.states[x.source] for x in run), last.values)))
+    labels = tuple(graph.forms.label(step.label) for step in run)
     meta = TraceMeta(
         model=instance.name,
         parameters=stored(instance.parameters),
@@ -37,7 +37,7 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
         engine="conform",
         note=f"the code lacks {names}",
     )
-    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=edge.label))
+    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
     kind = graph.semantics.safety[claim].value
     trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))
     if last.target is None and edge is run[-1]:  # No trace can hold the last state.
@@ -45,7 +45,7 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
     after = dict(zip(variables, states[at + 1], strict=True))
     first = Divergence(
         state=states[at],
-        label=edge.label,
+        label=labels[at],
         outcome=Outcome.UNEXPECTED_EFFECT,
         reason=reason,
         differences=state_differences(graph.named(edge.source), after),

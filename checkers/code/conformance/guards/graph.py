@@ -18,6 +18,7 @@ from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
 from .....traces.partial_states import Named
 from ....specs.explorer.queries.graph import StateGraph
+from .forms import InstanceForms
 from .rule import GuardRule
 
 ASSERTION = "an assertion"
@@ -102,6 +103,7 @@ class UnguardedGraph:
     ) -> None:
         self.semantics = semantics
         self.rule = rule
+        self.forms = InstanceForms(explored.instance)
         self.tick: Callable[[], object] = lambda: None
         self.claims = [name for name in semantics.safety if claims is None or name in claims]
         self.states: list[State] = []
@@ -148,8 +150,13 @@ class UnguardedGraph:
         return number
 
     def named(self, number: int) -> Named:
-        """A state as an adapter gets it."""
+        """A state by the names of its variables."""
         return dict(zip(self.semantics.variables, self.states[number], strict=True))
+
+    def for_adapter(self, number: int) -> Named:
+        """The same, in the form that an adapter gets in the other stages."""
+        state = self.forms.state(self.states[number])
+        return dict(zip(self.semantics.variables, state, strict=True))
 
     def run_to(self, state: int) -> list[Edge]:
         """A shortest run to one of the design's states."""

@@ -1,0 +1,89 @@
+"""The finding of a missing guard is shown and replayed, whatever the types of the state."""
+
+import pytest
+
+from quorate import api
+from quorate.tests.cli.conftest import own_imports
+
+__all__ = ["own_imports"]
+
+SPEC = """
+from dataclasses import dataclass
+
+from quorate.language import Node, Nodes, Spec, invariant, request, require
+
+
+@dataclass
+class Entry:
+    copies: int
+
+
+class Shelf(Spec):
+    books: Nodes
+    entries: dict[Node, Entry] = {}
+    lent: dict[Node, bool] = {}
+
+    @request
+    def buy(self, book: Node) -> None:
+        require(book not in self.entries)
+        self.entries[book] = Entry(1)
+
+    @request
+    def lend(self, book: Node) -> None:
+        require(book in self.entries and self.entries[book].copies > 0)
+        self.entries[book].copies -= 1
+        self.lent[book] = True
+
+    @invariant
+    def never_negative(self) -> bool:
+        return all(entry.copies >= 0 for entry in self.entries.values())
+"""
+ADAPTER = """
+from shelf import Entry
+
+from quorate.harness import Control
+
+
+class Session:
+    def __init__(self):
+        self.entries = {}
+        self.lent = {}
+
+    def apply(self, label, before, after):
+        book = dict(label.parameters)["book"]
+        assert all(isinstance(entry, Entry) for entry in after["entries"].values())
+        if label.action == "buy":
+            self.entries.setdefault(book, Entry(1))
+        elif book in self.entries:
+            self.entries[book].copies -= 1
+            self.lent[book] = True
+
+    def project(self):
+        return vars(self)
+
+    def close(self): ...
+
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+
+
+@pytest.fixture
+def project(tmp_path, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "shelf.py").write_text(SPEC)
+    (tmp_path / "adapter.py").write_text(ADAPTER)
+    (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["."]\nstrict = true\n')
+
+
+@pytest.mark.usefixtures("project")
+def test_dicts_and_dataclasses_keep_their_form():
+    result = api.conform("shelf.py", {"books": 1}, against="adapter.py:Adapter")
+    assert "lacks the guard `lend: self.entries[book].copies > 0`" in result.reason
+    (path,) = result.evidence.saved
+    assert api.replay(path, against="adapter.py:Adapter", fixed=True).status == 1
