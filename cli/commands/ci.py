@@ -162,7 +162,8 @@ def _show(
     review = _review_of(result)
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):
-            present(result, partial(_details, result.covered, review))
+            details = partial(_details, result.covered, review)
+            present(result, details, closing=_closing(result.evidence))
     _tell_github(result.evidence, review, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
@@ -191,6 +192,10 @@ def _details(
         yield from _commands(finding, trace)
     if review is not None:
         yield from review_details(review, with_models=several)
+
+
+def _closing(judged: Sequence[JobResult]) -> Iterator[Text]:
+    """The last line of a pass in which the code has shown a bug."""
     if bug := bug_phrase(omissions_of(judged)):
         yield Text(f"\nThe code {bug}: read the first doubt above.", style="bold red")
 

@@ -108,9 +108,8 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:
-        if written:
-            details.append(Text(str(out), no_wrap=True))
-        present(result, lambda _: details)
+        path = [Text(str(out), no_wrap=True)] if written else []
+        present(result, lambda _: details, closing=path)
     elif told or result.doubts:
         present(result, lambda _: details, sys.stderr)
     return result if written else without_page(result)

@@ -6,13 +6,14 @@ import contextlib
 import os
 import shlex
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 from rich.cells import cell_len
 from rich.text import Text
 
 from ...support.omissions import doubt_lines
+from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
 from ...traces.display.render import console_for, print_lines
@@ -70,10 +71,12 @@ def present(
     file: IO[str] | None = None,
     *,
     whole: bool = False,
+    closing: Iterable[Line] = (),
 ) -> None:
     """Print the verdict, every doubt, and the details; under `-q` one line, without details.
 
     Details that would scroll are shortened, except under `-v` or with `whole`. Doubts never are.
+    The details are followed by the files that were tested, and then by the `closing` lines.
     """
     file = file or sys.stdout
     first = verdict(result.outcome, result.status, result.reason)
@@ -83,17 +86,30 @@ def present(
     if is_quiet():
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
-        parts = [*_tested_files(result), *details(result.evidence)]
+        files = getattr(result, "tested_files", ())
+        tested = [_tested_files(files, window(file).width)] if files else []
+        if is_verbose():  # Its details are too long to look below them.
+            parts = [*tested, *details(result.evidence), *closing]
+        else:
+            parts = [*details(result.evidence), *tested, *closing]
         lines = _laid_out([first, *doubts], parts, file, whole=whole)
     end()
     with tolerating_closed_output():
         print_lines(lines, console_for(file))
 
 
-def _tested_files(result: CommandResult[E]) -> Iterator[Line]:
-    """Under `-v`, the files of the code under test."""
-    if is_verbose() and (files := getattr(result, "tested_files", ())):
-        yield f"files tested: {', '.join(files)}"
+def _tested_files(files: Sequence[str], width: int) -> Line:
+    """The files of the code under test: all under `-v`, and otherwise those that fit in a line."""
+    if is_verbose():
+        return f"files tested: {', '.join(files)}"
+    nearest_first = sorted(files, key=os.path.isabs)
+    for count in range(len(files), 0, -1):
+        line = f"files tested: {', '.join(nearest_first[:count])}"
+        if count < len(files):
+            line += f" and {len(files) - count} more"
+        if len(line) <= width:
+            return line
+    return f"{counted(len(files), 'file')} tested, which -v names"
 
 
 def _laid_out(

@@ -24,7 +24,8 @@ def test_a_failure_is_shown_saved_and_repeated(quorate):
     assert ran.status == 1
     assert "_sell#2 " in ran.out
     assert 'if await asyncio.to_thread(shop.get, "left"):' in ran.out
-    again = quorate(*ran.out.rpartition("again: quorate ")[2].split())
+    command = ran.out.rpartition("again: quorate ")[2].partition("\n")[0]
+    again = quorate(*command.split())
     assert again.status == 1
     assert again.out.partition("\nagain")[0] == ran.out.partition("\n\nfound in run")[0]
 
