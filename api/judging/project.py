@@ -30,7 +30,7 @@ from ..running.conform import ENGINE
 from ..running.saving import say_unsaved
 from .implementations import REPLAY, ConformanceJob, code_cases
 from .parallel import AnyCase, CiLimits, judge_all
-from .saved_traces import saved_cases, write_times
+from .saved_traces import saved_cases, saved_results, write_times
 from .specs import SpecCheckJob
 
 _MOST = 100_000
@@ -154,13 +154,8 @@ def judge_implementations(
     if saved and not any(result.reason == INTERRUPTED for result in results):
         budget = replace(budget, total=None if total is None else max(0.0, clock.remaining))
         tried = _judged(saved, configuration, budget, cache=False, quiet=quiet, cluster=cluster)
-        results += filter(_says_anything, tried)
+        results += saved_results(saved, tried, is_late=clock.is_over)
     return _without_repeats(results)
-
-
-def _says_anything(result: JobResult) -> bool:
-    """False for a saved trace that was not for the code to run."""
-    return bool(result.evidence or result.omissions) or result.verdict is not FlawVerdict.CORRECT
 
 
 def _without_repeats(results: Sequence[JobResult]) -> list[JobResult]:

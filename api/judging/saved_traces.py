@@ -7,9 +7,12 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from ...checkers.result import INTERRUPTED, Verdict
 from ...harness.repairs import shows_mistake
 from ...reports.judged import CiVerdict, JobResult
+from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
+from ...support.omissions import Omission, OmissionKind
 from ...traces.itf.document import read_document
 from ...traces.trace import TraceMeta
 from ..catalog.manifest import InstanceEntry, Manifest
@@ -54,10 +57,42 @@ def saved_cases(
         if case.code.expected != "diverges" and (case.manifest.name, case.code.name) not in failed
     ]
     for path, about in _counterexamples(old if passed else ()):
-        entry = InstanceEntry(path.relative_to(folder).as_posix().removesuffix(SUFFIX), {})
+        name = path.relative_to(folder).as_posix().removesuffix(SUFFIX)
+        entry = InstanceEntry(name, {}, violates=about.property)
         for case in passed:
             if _is_of(case.manifest, about, path):
                 yield replace(case, entry=entry, trace=path, is_saved=True)
+
+
+def saved_results(
+    cases: Sequence[ConformanceJob], results: Sequence[JobResult], *, is_late: bool
+) -> Iterator[JobResult]:
+    """Yield the results of saved traces that were for the code to run.
+
+    The spec forbids a step of such a trace, so right code may hang or die on it. The lack of an
+    answer is therefore a doubt. If the run `is_late`, it is one about time.
+    """
+    for case, result in zip(cases, results, strict=True):
+        is_unanswered = result.verdict is Verdict.INCONCLUSIVE and result.reason != INTERRUPTED
+        if is_unanswered and is_late:
+            yield _only_doubted(result, OmissionKind.UNTESTED_WORK.of(str(case.trace)))
+        elif is_unanswered or result.problem:
+            detail = f"{case.trace} has no verdict: {result.problem or result.reason}"
+            claim = case.entry.violates or ""
+            yield _only_doubted(result, OmissionKind.UNCLEARED_TRACE.of(claim, detail))
+        elif result.evidence or result.omissions or result.verdict is not FlawVerdict.CORRECT:
+            yield result
+
+
+def _only_doubted(result: JobResult, doubt: Omission) -> JobResult:
+    return replace(
+        result,
+        verdict=FlawVerdict.DOUBTED,
+        reason="",
+        problem="",
+        spec_errors=(),
+        doubts_without_evidence=(doubt,),
+    )
 
 
 def _counterexamples(paths: Iterable[Path]) -> Iterator[tuple[Path, TraceMeta]]:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.testing import UnexpectedResult, replayed
+from quorate.support.limits import Deadline
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import by_depth, when_deep
 
@@ -269,3 +270,26 @@ def test_a_run_that_never_ends_is_repaired_by_a_guard(quorate):
     assert replay(quorate, trace, "--fixed") == (1, "flawed")
     server(IGNORES)
     assert replay(quorate, trace, "--fixed") == (0, "correct")
+
+
+@pytest.mark.parametrize(("strict", "status"), [(False, 0), (True, 3)])
+def test_code_that_dies_on_a_saved_trace_is_not_cleared(quorate, strict, status):
+    trace = saved(quorate, GUARD)
+    server("False if self.shipped else __import__('os')._exit(7)")
+    with Path("pyproject.toml").open("a") as file:
+        file.write(f"strict = {str(strict).lower()}\n")
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
+    (doubt,) = ran.json["doubts"]
+    assert (ran.status, doubt["kind"]) == (status, "uncleared_trace")
+    assert trace.name in doubt["text"]
+    assert "exit status 7" in doubt["text"]
+
+
+def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypatch):
+    saved(quorate, GUARD)
+    server(IGNORES)
+    with Path("pyproject.toml").open("a") as file:
+        file.write("strict = true\ntotal_time = 9000\n")
+    monkeypatch.setattr("quorate.api.judging.project.Deadline", lambda _: Deadline(0))
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["untested_work"])
