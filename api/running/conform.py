@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
+from itertools import chain, count
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
@@ -295,8 +296,9 @@ def run(
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     tolerated = []
+    taken = set(names.values())
     for group in result.tolerated:
-        kept, unsaved = _saved_doubt(model, chosen, asked, group, command, trace_dir)
+        kept, unsaved = _saved_doubt(model, chosen, asked, group, command, trace_dir, taken)
         tolerated.append(kept)
         problem = problem or unsaved
     report = ConformanceReport(
@@ -323,8 +325,12 @@ def _saved_doubt(
     group: DivergenceGroup,
     command: str,
     trace_dir: Path | None,
+    taken: set[str],
 ) -> tuple[DivergenceGroup, str]:
-    """Save the trace of a tolerated finding, and name it in its doubt. Return any problem too."""
+    """Save the trace of a tolerated finding, and name it in its doubt. Return any problem too.
+
+    The file gets a name that is not yet `taken`, since an action may lack several guards.
+    """
     assert group.doubt is not None
     parameters = group.trace.meta.parameters
     for small in chosen:
@@ -338,7 +344,10 @@ def _saved_doubt(
     trace = sign(group.trace, model, settings, parameters, command)
     action = group.first.label.action if group.first.label else "start"
     what = f"{action}.{group.doubt.kind.name.lower()}".replace("_", "-")
-    name = file_name(model, settings, parameters, what, ENGINE)
+    numbered = chain([what], (f"{what}-{number}" for number in count(2)))
+    names = (file_name(model, settings, parameters, text, ENGINE) for text in numbered)
+    name = next(name for name in names if name not in taken)
+    taken.add(name)
     folder = trace_dir or DEFAULT_TRACE_DIR
     saved, problem = save({name: trace}, {name: name}, lambda _: instance, folder)
     doubt = group.doubt
