@@ -26,7 +26,7 @@ from ...language.ir.capacity import CapacityLimitReached
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind, SourceLine, sentences
+from ...support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
 from ...support.plurals import counted
 from ...support.results import Status, TestedCode
 from ...support.stalls import WorkerStalled
@@ -260,8 +260,11 @@ def _keep(key: str, judged: JobResult) -> None:
     """Cache an expected result of in-process code.
 
     External programs are not cached: the imported files do not determine their behaviour. Nor is a
-    campaign that was cut short, since the next one may get further.
+    campaign that was cut short, since the next one may get further, or one whose doubts name a
+    saved trace, since the cache does not keep that file.
     """
+    if bug_phrase(judged.omissions):
+        return
     control = None
     if isinstance(judged.evidence, ConformanceSummary):
         result = judged.evidence.result

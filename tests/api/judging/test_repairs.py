@@ -11,6 +11,7 @@ from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.support.limits import Deadline
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import by_depth, when_deep
+from quorate.traces.itf.document import read_document
 
 JOURNAL = """
 from quorate.language import Spec, action, deliver, invariant, request, require, timeout
@@ -293,3 +294,32 @@ def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypa
     monkeypatch.setattr("quorate.api.judging.project.Deadline", lambda _: Deadline(0))
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
     assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["untested_work"])
+
+
+def test_a_doubt_that_names_a_trace_is_not_cached_without_it(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    saved(quorate, GUARD).unlink()
+    for _ in range(2):
+        assert "missing-guard.itf.json" in quorate("ci").out
+        (trace,) = Path().rglob("*.itf.json")
+        trace.unlink()
+
+
+@pytest.mark.parametrize("strict", ["false", "true"])
+def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch, strict):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    claim = "    @invariant\n    def once(self) -> bool:\n        return not self.twice\n\n"
+    repair = (
+        ("    shipped: bool = False\n", "    shipped: bool = False\n    twice: bool = False\n"),
+        (TRIM, f"        require(self.shipped)\n        self.twice = not self.local\n{TRIM}"),
+        ("    @invariant\n", f"{claim}    @invariant\n"),
+    )
+    saved(quorate, *repair).unlink()
+    trim = "setattr(self, 'twice', self.shipped and not self.local) or False"
+    server(trim, shown=("written", "local", "shipped", "twice"))
+    write(Path(), "server.py", f"{Path('server.py').read_text()}    twice = False\n")
+    with Path("pyproject.toml").open("a") as file:
+        file.write(f"strict = {strict}\n")
+    quorate("conform", "journal")
+    claims = [read_document(path).required_header().property for path in Path().rglob("*.itf.json")]
+    assert sorted(claims) == ["nothing_lost", "once"]
