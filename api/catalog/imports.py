@@ -214,8 +214,7 @@ class FreshStart:
             if not name.startswith("quorate."):
                 with contextlib.suppress(Exception):  # A proxy among its globals raises anything.
                     roots.update(imported_by(name))
-        kept = _with_imports(roots & _imported.keys(), _imported)
-        self.kept = kept
+        self.kept = kept = _with_imports(roots & _imported.keys(), _imported)
         self._forgotten = {name: _imported[name] for name in _imported.keys() - kept}
         for name in self._forgotten:
             _forget(name)
@@ -236,20 +235,20 @@ class FreshStart:
         roots = {name for name, record in _imported.items() if record.specs}
         return _with_imports(roots | (_imported.keys() & self.spec_places.values()), _imported)
 
-    def take_back(self) -> list[str]:
-        """Take the caller's modules after all, unless one was edited. Return their files."""
+    def take_back(self) -> bool:
+        """Take the caller's modules after all. False if there is none, or one was edited."""
         records = {
             name: record
             for name, record in self._forgotten.items()
             if record.by_caller and name not in sys.modules
         }
         if any(record.is_edited or record.holds_old_code for record in records.values()):
-            return []
+            return False
         for name, record in sorted(records.items()):
             _bind(name, record.module)
             self._inherited[name] = record.module
         _imported.update(records)
-        return [record.file for record in records.values()]
+        return bool(records)
 
 
 _start: FreshStart | None = None

@@ -6,6 +6,7 @@ import abc
 import functools
 import inspect
 import os
+import sys
 import typing
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
@@ -426,7 +427,7 @@ class Model(abc.ABC):
                 for lift in self.manifest.lifts:
                     hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
             raise unknown(f"{family} of {self.name}", name, entries, hint)
-        return loading.load_code(place), attribute
+        return _resolved(place), attribute
 
     @property
     def packages(self) -> dict[str, str]:
@@ -445,6 +446,15 @@ def needs_adapter(name: str) -> AdapterNeeded:
         f"{name} has free nodes, but this needs a step-by-step adapter: test the nodes with "
         "`quorate conform`, or steer them along a trace with `quorate replay`"
     )
+
+
+def _resolved(place: str) -> ModuleType:
+    """The module of some code. A call looks for it once, and all its steps get that very module.
+
+    Only a process that has dropped the module, as that of a mutant does, imports it again.
+    """
+    module = typing.cast(ModuleType, kept_for_call(place, lambda: loading.load_code(place)))
+    return module if sys.modules.get(module.__name__) is module else loading.load_code(place)
 
 
 def _made(name: str, code: Any) -> Any:

@@ -96,3 +96,9 @@ def test_the_terminal_gives_the_files_one_line(quorate, monkeypatch):
     monkeypatch.setenv("COLUMNS", "50")
     last = quorate("interleave", "program.py:main", "--schedules", "1").out.splitlines()[-1]
     assert last == "files tested: part_00.py, part_01.py and 19 more"
+
+
+def test_an_edit_during_a_call_does_not_reach_the_code_that_it_has_resolved():
+    write("driver.py", f"{ADAPTER}\nwith open(__file__, 'a') as file: file.write('def half(')\n")
+    result = conformed()
+    assert (result.outcome, result.tested_files) == ("conforms", ("adding.py", "driver.py"))
