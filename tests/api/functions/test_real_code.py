@@ -169,7 +169,9 @@ def test_operations_are_ordered_by_their_positions(read_at, seen, holds):
     read = Operation("b", "read", None, None, call=read_at, end=3, outcome="ok", result=seen)
     unanswered = Operation("c", "write", None, 2, call=4)
     result = api.histories([unanswered, read, write], MODELS["register"])
-    assert (bool(result), result.doubts) == (holds, ())
+    assert bool(result) == holds
+    is_empty = holds and seen is None
+    assert [doubt.kind.name for doubt in result.doubts] == (["NO_EFFECT_SEEN"] if is_empty else [])
 
 
 @pytest.mark.parametrize(
