@@ -126,7 +126,7 @@ class RepairTester:
         ended = replace(self.on_spec, differences=())
         for step in self._refused:
             if self._is_assumed(step):
-                detail = f"it needs {step}, and the spec assumes that this does not happen"
+                detail = f"it needs {step}, which is assumed not to happen"
             elif self._is_unsent(step):
                 detail = f"{step}, delivers a message that nobody has sent"
             else:

@@ -573,7 +573,7 @@ class _CodeReplay:
         if len(unseen) == len(read):
             reason = f"all steps agree, but the adapter shows nothing that {name} reads: {hidden}"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        reason = f"all steps agree, and {name} is judged in the last state as on the spec"
+        reason = f"all steps agree with the trace, and {name} is judged in its last state"
         result = self._agreed(Outcome.REPRODUCED, last, reason)
         parts = (part for name in read for part in run.compared.hidden.get(name, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):

@@ -204,7 +204,7 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
         if bug := bug_phrase(omissions_of(judged)):
-            reason = f"but the code {bug}, which fails with `strict = true`; {reason}"
+            reason = f"but the code {bug}, which would fail with `strict = true`; {reason}"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,

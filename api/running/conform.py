@@ -210,6 +210,9 @@ class ConformanceReport:
         group = self.result.groups[number]
         path = self.saved[number]
         first = group.first
+        happened = first.reason_parts.happened if first.reason_parts else first.reason
+        if group.guard is not None:
+            happened = f"the code lacks the guard {group.guard.names}, so {happened}"
         return DivergenceSummary(
             action=first.label.action if first.label else None,
             outcome=first.outcome,
@@ -222,7 +225,7 @@ class ConformanceReport:
             length=len(group.trace),
             trace=None if path is None else str(path),
             replay=self.replayed(number),
-            happened=first.reason_parts.happened if first.reason_parts else first.reason,
+            happened=happened,
         )
 
     def replayed(self, number: int) -> str | None:

@@ -91,7 +91,7 @@ class OmissionKind(BaseKind):
     UNCONFIRMED = _DOUBT, "{}", "run `quorate check` with --engine python"
 
     # Of code that is compared with a spec
-    FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
+    FORBIDDEN_STEP = _LIMIT, "refusal of every forbidden step (--beyond)", "add --beyond"
     MISSING_GUARD = (
         _DOUBT,
         "THE CODE BREAKS A CLAIM, since it lacks the guard {}",
