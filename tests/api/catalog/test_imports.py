@@ -229,3 +229,11 @@ def test_code_does_not_get_a_module_that_only_an_earlier_project_has():
     assert doubted_files("../other/tally.py", "../other/driver.py:Adapter") == []
     with pytest.raises(api.UsageError, match="No module named 'adding'"):
         outcome()
+
+
+def test_a_module_of_a_spec_that_only_an_earlier_project_has_is_a_doubt():
+    make_project("../other", RIGHT)
+    os.remove("pace.py")
+    assert api.check("../other/tally.py", engine="python")
+    doubts = api.check("tally.py", engine="python").doubts
+    assert ["only because an earlier call" in doubt.subject for doubt in doubts] == [True]
