@@ -219,7 +219,7 @@ def _described(finding: ReportedFinding) -> Iterator[ScreenSection]:
     if finding.judged.stopping_doubts:  # The lines to paste must not be wrapped.
         yield from (f"  {line}" for line in lines[:2])
         yield from (Text(line, no_wrap=True) for line in lines[2:])
-        if lines[2:] and finding.judged.implementation:
+        if lines[2:]:
             yield ""  # The files that were tested may follow, and are not for pasting.
     else:
         yield from (f"  {line}" for line in lines)
