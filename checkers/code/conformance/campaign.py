@@ -16,6 +16,7 @@ from ....harness import outside
 from ....harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
+from ....harness.fail_stop import surviving_exits
 from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind
@@ -551,10 +552,10 @@ class _Campaign:
         starts = [_StartStates(x.explored, x.instance, x.spec) for x in self.testers]
         for (about, instance, _), parts in self._divided(starts):
             own, _ = self._allowance("guards", deadline, parts)
-            found = check_guards(
-                about.graph, self.adapter, self.options, claims, left // parts, own
-            )
-            left -= min(found.steps, left // parts)
+            steps = left // parts
+            with surviving_exits():
+                found = check_guards(about.graph, self.adapter, self.options, claims, steps, own)
+            left -= min(found.steps, steps)
             self.guards += found.guards
             self.guard_steps += found.steps
             self.omissions += found.omissions
