@@ -42,7 +42,7 @@ from ..catalog.settings import resolve_settings
 from ..observer import running_user_code
 from ..running import conform, replay
 from ..running.campaign_verdict import decisive, differs, further_details, summary
-from ..running.causes import cause_of
+from ..running.causes import DivergenceCause, cause_of
 from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import CORRECT, free_nodes
 from ..running.lifts import lift_of
@@ -371,6 +371,8 @@ def _with_divergence(
         roles=model.roles,
         in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
+    if group.guard is not None:
+        return _with_cause(found, model, case, report.cause(group))
     found = _with_lines(found, model, case, instance, group.trace)
     if group.race is None:
         return found
@@ -548,7 +550,12 @@ def _with_lines(
     judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
 ) -> JobResult:
     """Attach the run's source lines, those to look at first, and the claims that break."""
-    cause = cause_of(model, case.code.name, instance, trace)
+    return _with_cause(judged, model, case, cause_of(model, case.code.name, instance, trace))
+
+
+def _with_cause(
+    judged: JobResult, model: Model, case: ConformanceJob, cause: DivergenceCause
+) -> JobResult:
     return replace(
         judged,
         actions=actions(model),

@@ -18,6 +18,7 @@ from ...traces.trace import TraceMeta
 from ..catalog.manifest import InstanceEntry, Manifest
 from ..catalog.named_code import model_reference
 from ..catalog.registry import spec_place
+from ..running.conform import ENGINE
 from ..running.saving import SUFFIX
 from .implementations import ConformanceJob
 
@@ -42,6 +43,7 @@ def saved_cases(
     """Yield a case for each old counterexample, and each implementation that has passed so far.
 
     A trace is old if it was there `earlier`, and nothing that was `judged` has found it again.
+    A campaign's own traces of missing guards say nothing new while it still finds one.
     """
     fresh = {path for job in judged for path in job.traces.values()}
     now = write_times(folder)
@@ -56,11 +58,17 @@ def saved_cases(
         for case in campaigns
         if case.code.expected != "diverges" and (case.manifest.name, case.code.name) not in failed
     ]
+    lacking = {
+        (job.model, job.implementation)
+        for job in judged
+        if any(omission.kind is OmissionKind.MISSING_GUARD for omission in job.omissions)
+    }
     for path, about in _counterexamples(old if passed else ()):
         name = path.relative_to(folder).as_posix().removesuffix(SUFFIX)
         entry = InstanceEntry(name, {}, violates=about.property)
         for case in passed:
-            if _is_of(case.manifest, about, path):
+            is_known = about.engine == ENGINE and (case.manifest.name, case.code.name) in lacking
+            if not is_known and _is_of(case.manifest, about, path):
                 yield replace(case, entry=entry, trace=path, is_saved=True)
 
 

@@ -82,6 +82,8 @@ def summary(report: ConformanceReport) -> str:
         agreed = f"{name} agreed with the spec after every step"
         if any(tolerated.guard for tolerated in result.tolerated):
             agreed = f"{name} takes the steps that the spec allows, but lacks a needed guard"
+        elif result.tolerated:
+            agreed = f"{name} reaches the states of the spec, but returns a wrong result"
         return "; ".join(reasons) or f"{agreed}: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason

@@ -40,6 +40,7 @@ REMARKED = (
     OmissionKind.INFERRED_NODE,
     OmissionKind.NO_LOSS,
     OmissionKind.UNSENT_MESSAGE,
+    OmissionKind.ASSUMED_GUARD,
     OmissionKind.UNCALLED_FUNCTION,
 )
 """The kinds of omission that `Conformance.remarks` has."""

@@ -323,3 +323,18 @@ def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch,
     quorate("conform", "journal")
     claims = [read_document(path).required_header().property for path in Path().rglob("*.itf.json")]
     assert sorted(claims) == ["nothing_lost", "once"]
+
+
+def test_a_missing_guard_is_one_doubt_however_often_ci_runs(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    saved(quorate, GUARD).unlink()
+    server("False")
+    for command in ("conform", "journal"), ("ci",), ("ci",):
+        assert quorate(*command).out.count("doubt: ") == 1
+
+
+def test_code_may_end_its_process_on_a_forbidden_step(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    saved(quorate, GUARD).unlink()
+    server("False if self.shipped else __import__('os')._exit(7)")
+    assert quorate("ci").status == 0
