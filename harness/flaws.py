@@ -42,6 +42,7 @@ from .designs import (
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
 from .lockstep.session_run import BY_ENVIRONMENT
+from .lockstep.torn_steps import only_discards
 from .replay import PARTED, ReplayResult, follow, omitting
 from .whole_trace import WholeTraceResult, WholeTraceTest, only
 
@@ -399,6 +400,8 @@ class _DesignPair:
             looks_alike = all(_look_alike(shown, flawed, state) for state in states)
             if looks_alike and result.outcome is Outcome.STATE_MISMATCH:
                 return _left_earlier(result)
+        if shown is not None and refuses and self._discards(steps, step, shown):
+            return _not_shown(result, found.hidden) if found.refused else _cleared(result)
         possible = found.alternatives
         if shown is not None and result.outcome is Outcome.STATE_MISMATCH and not has_run_on:
             possible = _fitting(possible, shown, result.seen)
@@ -412,6 +415,11 @@ class _DesignPair:
         if result.outcome is Outcome.STEP_REFUSED and not refuses:
             return _left_earlier(result)
         return _with(result, FlawEvidence.NEITHER, _NEITHER)
+
+    def _discards(self, steps: Trace, step: int, shown: Named) -> bool:
+        claimed = variables_read(self.trace.meta.property, self.correct.ir)
+        label = steps.labels[step - 1] if step else None
+        return label is not None and only_discards(label, steps.named(step - 1), shown, claimed)
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult

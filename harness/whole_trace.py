@@ -36,6 +36,7 @@ from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.result_record import wrong_result_doubt
 from .lockstep.results import SpecResults, result_differences
 from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun, threaded_run
+from .lockstep.torn_steps import only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _STEP_LIMIT = 10.0  # seconds for a call of the session
@@ -208,6 +209,8 @@ class _Walk:
             if stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED:
                 raise _End from None  # The spec has no state for the code to be in.
         shown = self._shown()
+        if only_discards(label, here, shown, self._claimed):
+            raise _End  # The spec has no state without that message.
         others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
         ends = [x.target for x in others if x.label.kind is label.kind]
         states = [self._state, *(end for end in ends if not isinstance(end, Trap))]

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
 from ...language.ir.nodes import Kind
 from ...language.semantics import Semantics
-from ...language.values.core import State, Value
+from ...language.values.core import FrozenBag, FrozenMap, State, Value
 from ...language.values.labels import Label, Trap
 from ...language.values.tla import TlaSequence
 from ...traces.differences import FieldDiff, state_differences
@@ -85,6 +86,35 @@ def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
         "no crash of the spec leaves that state"
     )
     return reason, state_differences(crash.after[-1], crash.shown)
+
+
+def only_discards(label: Label, before: Named, shown: Named, claimed: Collection[str]) -> bool:
+    """True if code has refused a delivery by taking its message out of the network.
+
+    That is no refusal if the network is among the `claimed` variables.
+    """
+    changed = [name for name in shown if state_differences(before, {name: shown[name]})]
+    if len(changed) != 1 or changed[0] in claimed:
+        return False
+    network = before[changed[0]]
+    messages = (value for _, value in label.parameters if holds_message(network, value))
+    is_delivery = label.kind is Kind.DELIVER or NETWORK_NAME.fullmatch(changed[0])
+    rests = ({changed[0]: _without(network, message)} for message in messages if is_delivery)
+    return any(not state_differences(rest, {changed[0]: shown[changed[0]]}) for rest in rests)
+
+
+def _without(network: Value, message: Value) -> Value:
+    """A set, a sequence, a bag or a map of those, with one copy of a message less."""
+    if isinstance(network, frozenset):
+        return type(network)(network - {message})
+    if isinstance(network, tuple) and message in network:
+        at = network.index(message)
+        return type(network)((*network[:at], *network[at + 1 :]))
+    if isinstance(network, FrozenBag):
+        return FrozenBag(Counter(dict(network)) - Counter([message]))
+    if isinstance(network, Mapping):
+        return FrozenMap({key: _without(part, message) for key, part in network.items()})
+    return network
 
 
 def holds_message(value: Value, message: Value) -> bool:

@@ -338,3 +338,66 @@ def test_code_may_end_its_process_on_a_forbidden_step(quorate, monkeypatch):
     saved(quorate, GUARD).unlink()
     server("False if self.shipped else __import__('os')._exit(7)")
     assert quorate("ci").status == 0
+
+
+PUSHES = """
+from dataclasses import dataclass
+from quorate.language import deliver, invariant, request, require, within
+from quorate.models.environment import UnorderedNetwork
+
+@dataclass(frozen=True)
+class Push:
+    version: int
+
+class Journal(UnorderedNetwork[Push]):
+    latest: int = 0
+    applied: int = 0
+    highest: int = 0
+
+    @request
+    def publish(self) -> None:
+        within(self.latest < 2, "more versions")
+        self.latest += 1
+        self.send(Push(self.latest))
+
+    @deliver
+    def install(self, message: Push) -> None:
+        self.receive(message)
+        self.applied = message.version
+        self.highest = max(self.highest, message.version)
+
+    @invariant
+    def nothing_lost(self) -> bool:
+        return self.applied == self.highest
+"""
+INSTALLER = """
+from journal import Push
+from quorate.harness import Control
+
+class Adapter:
+    control = Control.IN_PROCESS
+    def start(self, parameters, flaws): return Session()
+
+class Session:
+    def __init__(self): vars(self).update(latest=0, applied=0, highest=0, network=set())
+    def apply(self, label, before, after):
+        if label.action == "publish":
+            self.latest += 1
+            return self.network.add(Push(self.latest))
+        message = dict(label.parameters)["message"]
+        self.network.remove(message)
+        if {}:
+            self.applied = message.version
+            self.highest = max(self.highest, self.applied)
+    def project(self): return vars(self)
+    def close(self): pass
+"""
+
+
+@pytest.mark.parametrize(("test", "status"), [("message.version > self.applied", 0), ("True", 1)])
+def test_code_may_refuse_a_message_by_discarding_it(quorate, test, status):
+    receive = "        self.receive(message)\n"
+    guard = f"        require(message.version > self.applied)\n{receive}"
+    trace = saved(quorate, (receive, guard), spec=PUSHES)
+    Path("server.py").write_text(INSTALLER.format(test))
+    assert replay(quorate, trace, "--fixed")[0] == status
