@@ -15,8 +15,9 @@ from .values.labels import Label, Trap
 class Guard(NamedTuple):
     """One conjunct of the conditions of an action.
 
-    It `reads` some variables. If it names none, these are the variables from which the action has
-    drawn the values that it tests. It `is_negation` if it has the form `not ...` or `x not in ...`.
+    It `reads` some variables. If it names none, it `is_drawn`, and these are the variables from
+    which the action has drawn the values that it tests. It `is_negation` if it has the form
+    `not ...` or `x not in ...`, other than a double negation or an inequality.
     """
 
     action: str
@@ -24,6 +25,7 @@ class Guard(NamedTuple):
     place: SourceLine
     reads: frozenset[str]
     is_negation: bool
+    is_drawn: bool = False
 
 
 class UnguardedStep(NamedTuple):
@@ -50,5 +52,6 @@ class UnguardedSemantics(ObservableSemantics, Protocol):
     ) -> list[UnguardedStep]:
         """The steps of an action, allowed or not. Bounds still hold.
 
-        Where a guard supplies the arguments, those of the `known` labels are tried as well.
+        Where a guard supplies the arguments, those of the `known` labels are tried as well. Where
+        there is nothing to choose, their choices are.
         """

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from types import FrameType
 from typing import Any
 
 from ..base.failures import ActionDisabled
@@ -23,6 +25,8 @@ class ChoiceScript(StepContext):
         self.script: list[int] = []
         self.sizes: list[int] = []
         self.chosen: list[Value] = []
+        self.substitutes: Callable[[FrameType], list[Value]] | None = None
+        """Gives the options for a frame that calls `choose` with none."""
 
     def _next(self, options: list[Any]) -> Any:
         if len(self.sizes) == len(self.script):
@@ -39,6 +43,8 @@ class ChoiceScript(StepContext):
             # Equal values are one option; objects that can change are not.
             apart = {self._objects.identity(one): one for one in found}
             found = sorted(apart.values(), key=self._objects.rank)
+        if not found and self.substitutes is not None:
+            found = self.substitutes(sys._getframe(2))
         if not found:
             self.stopped = ActionDisabled
             raise ActionDisabled

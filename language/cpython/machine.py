@@ -218,10 +218,15 @@ class SpecMachine(PropertyEvaluator):
             self._run.lifted = False
 
     @contextlib.contextmanager
-    def dropping(self, guards: Callable[[FrameType], Sequence[Value]]) -> Iterator[None]:
+    def dropping(
+        self,
+        guards: Callable[[FrameType], Sequence[Value]],
+        options: Callable[[Sequence[Value]], list[Value]],
+    ) -> Iterator[None]:
         """Within it, a step passes a false `require` for whose frame there are some `guards`.
 
         They become choices of its label. Steps are remembered, so the answers must never change.
+        It passes a `choose` from nothing likewise, if there are `options` after its choices so far.
         """
 
         def passes(frame: FrameType) -> bool:
@@ -229,11 +234,17 @@ class SpecMachine(PropertyEvaluator):
             self._run.note(dropped)
             return bool(dropped)
 
+        def substitutes(frame: FrameType) -> list[Value]:
+            found = options(self._run.chosen)
+            return found if found and passes(frame) else []
+
         self._run.passes_guard = passes
+        self._run.substitutes = substitutes
         try:
             yield
         finally:
             self._run.passes_guard = None
+            self._run.substitutes = None
 
     @contextlib.contextmanager
     def until(self, deadline: Deadline) -> Iterator[None]:

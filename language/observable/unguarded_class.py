@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from functools import cache
+from enum import Enum
+from functools import cache, partial
 from itertools import islice
 from types import CodeType, FrameType
 from typing import NamedTuple
@@ -19,7 +20,7 @@ from ..cpython.machine import SpecMachine
 from ..declare.members import DeclarationError
 from ..guards import DropRule, Guard, UnguardedStep
 from ..machine import MachineStep
-from ..values.core import State
+from ..values.core import Node, State, Value
 from ..values.labels import Label
 from .of_class import ObservableClass
 from .reads import ReadAnalysis
@@ -50,7 +51,7 @@ class UnguardedClass(ObservableClass):
         machine = self.machine
         rule = self._rules[action]
         self._action = action
-        with self._entered(), machine.dropping(self._dropped):
+        with self._entered(), machine.dropping(self._dropped, partial(_options, known)):
             snapshot = self._snapshot(state)
             try:
                 steps = machine.steps(snapshot, [rule])
@@ -99,11 +100,13 @@ class UnguardedClass(ObservableClass):
                 Guard(self._action, text, place, frozenset(self.variables), False), None
             )
             return
-        parts = _operands(call.args[0])
+        parts = _conditions(call, nodes)
         for part in parts:
-            text = " ".join((ast.get_source_segment(source, part) or ast.unparse(part)).split())
-            reads = self._named_in(part) or self._behind(part, _function_around(nodes, call))
-            guard = Guard(self._action, text, place, reads, _is_negation(part))
+            written = ast.get_source_segment(source, part) or ast.unparse(part)
+            named = self._named_in(part)
+            reads = named or self._behind(part, _function_around(nodes, call))
+            text = " ".join(written.split())
+            guard = Guard(self._action, text, place, reads, _is_negation(part), is_drawn=not named)
             code = compile(ast.Expression(part), path, "eval") if len(parts) > 1 else None
             yield _Conjunct(guard, code)
 
@@ -132,6 +135,13 @@ class UnguardedClass(ObservableClass):
         return frozenset(found)
 
 
+def _options(known: Collection[Label], earlier: Sequence[Value]) -> list[Value]:
+    """The plain values that some steps have chosen after as many `earlier` choices."""
+    at = sum(not isinstance(choice, Guard) for choice in earlier)
+    chosen = dict.fromkeys(choice for label in known for choice in label.choices[at : at + 1])
+    return [choice for choice in chosen if isinstance(choice, int | str | Enum | Node)]
+
+
 def _is_true(conjunct: _Conjunct, frame: FrameType) -> bool:
     if conjunct.code is None:
         return False
@@ -158,6 +168,32 @@ def _function_around(nodes: tuple[ast.AST, ...], call: ast.Call) -> ast.AST:
     return next(around, call)
 
 
+def _conditions(call: ast.Call, nodes: tuple[ast.AST, ...]) -> list[ast.expr]:
+    """The guards that a call states. For `require(False)`, the `if` around it says more."""
+    if ast.unparse(call.func).endswith("choose"):
+        return [call]
+    if isinstance(call.args[0], ast.Constant):
+        for branch in (node for node in nodes if isinstance(node, ast.If)):
+            if call in map(_called_by, branch.body):
+                return [_opposite(branch.test)]
+            if call in map(_called_by, branch.orelse):
+                return [branch.test]
+    return _operands(call.args[0])
+
+
+def _called_by(statement: ast.stmt) -> ast.expr | None:
+    return statement.value if isinstance(statement, ast.Expr) else None
+
+
+def _opposite(condition: ast.expr) -> ast.expr:
+    match condition:
+        case ast.UnaryOp(ast.Not(), operand):
+            return operand
+        case ast.Compare(left, [ast.NotIn()], others):
+            return ast.Compare(left, [ast.In()], others)
+    return ast.UnaryOp(ast.Not(), condition)
+
+
 def _operands(condition: ast.expr) -> list[ast.expr]:
     """The conjuncts of a condition. One that binds a name cannot be evaluated in parts."""
     binds = any(isinstance(node, ast.NamedExpr) for node in ast.walk(condition))
@@ -168,7 +204,11 @@ def _operands(condition: ast.expr) -> list[ast.expr]:
 
 def _is_negation(condition: ast.expr) -> bool:
     match condition:
-        case ast.UnaryOp(op=ast.Not()) | ast.Compare(ops=[ast.NotIn()]):
+        case ast.UnaryOp(ast.Not(), ast.Compare(ops=[ast.Eq()])):
+            return False
+        case ast.UnaryOp(ast.Not(), operand):
+            return not _is_negation(operand)
+        case ast.Compare(ops=[ast.NotIn()]):
             return True
     return False
 

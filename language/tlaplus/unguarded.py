@@ -18,11 +18,11 @@ from ..values.core import State
 from ..values.labels import Label, Trap
 from .core import terms
 from .core.specification import Action, Specification
-from .core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Let, Name, Term
-from .core.values import TRUE, Value
+from .core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Let, Name, Term, Variable
+from .core.values import FALSE, TRUE, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
-from .formulas.rewriting import AND, OR, applied, copied, unfolded
+from .formulas.rewriting import AND, OR, applied, copied, negated, unfolded
 from .inspection.guards import Arguments, is_statement
 from .inspection.scopes import PartEvaluator, Scope, is_transparent
 from .inspection.texts import text_at
@@ -31,6 +31,7 @@ from .public import exact_state, exact_value, trap_of
 from .syntax.errors import deep_stack
 
 _MOST_UNFOLDINGS = 2000  # Definitions that call each other twice have exponentially many.
+_COMPARISONS = "<", "<=", ">", ">=", "#", "\\notin"
 
 
 class UnguardedModule(ObservableModule):
@@ -103,6 +104,9 @@ class _Rewritten:
         self._unfoldings = 0
         self._conditions: dict[Term, tuple[int, Term]] = {}
         self._domains: dict[Term, _Domain] = {}
+        self._assigned: set[str] = set()
+        self._afterwards: dict[Term, int] = {}
+        self._receipts: set[Term] = set()
         self.guards: list[Guard] = []
         self.names = Name("dropped"), Name("wanted")
         self.body = self._term(action.body, frozenset())
@@ -123,12 +127,31 @@ class _Rewritten:
                 return replace(term, arguments=tuple(self._term(x, drawn) for x in term.arguments))
             case Call() if (opened := self._opened(term)) is not None:
                 return self._term(opened, drawn)
+            case Binding(Binder.EXISTS) if self._is_receipt(term):
+                opened = self._exists(term, drawn)
+                self._receipts.add(opened)
+                return opened
             case _ if not self._parts.is_action(term):
                 return self._guard(term, drawn)
+            case Builtin("=", (Builtin("'", (Variable() as variable,)), _)):
+                self._assigned.add(variable.name)
+            case Builtin("\\in" | "\\subseteq", (Builtin("'", (Variable() as variable,)), _)):
+                return self._guard_on_result(term) if variable.name in self._assigned else term
+            case Builtin(name) if name in _COMPARISONS:
+                return self._guard_on_result(term)
             case Binding(Binder.EXISTS):
                 return self._exists(term, drawn)
             case Let():
                 return replace(term, body=self._term(term.body, drawn))
+            case Case(((test, result),), other) if other is None or _is_false(other):
+                return self._term(applied(AND, test, result), drawn)
+            case Case(((test, result),), other) if other is not None and _is_false(result):
+                opposite = negated(test)
+                guard = self._guard(opposite, drawn, _opposite_text(test))
+                return applied(AND, guard, self._term(other, drawn))
+            case Case((first, *others), other) if others:
+                rest = Case(tuple(others), other, term.span)
+                return self._term(Case((first,), rest, term.span), drawn)
             case Case():
                 arms = tuple((test, self._term(result, drawn)) for test, result in term.arms)
                 return Case(arms, term.other and self._term(term.other, drawn), term.span)
@@ -143,16 +166,36 @@ class _Rewritten:
         self._unfoldings += 1
         return unfolded(call)
 
-    def _guard(self, term: Term, drawn: frozenset[str]) -> Term:
+    def _is_receipt(self, binding: Binding) -> bool:
+        r"""True for `\E x \in S: A /\ B` if `x \in S` has to hold, while `A` and `B` need not."""
+        domain = binding.bounds[0].domain
+        if domain is None or self._parts.is_action(domain) or not (reads := self._reads(domain)):
+            return False
+        place = SourceLine(domain.span.file, domain.span.line)
+        is_fixed = not self._may_drop(
+            Guard(self._action.name, text_at(domain.span), place, reads, False)
+        )
+        has_parts = isinstance(binding.body, Builtin) and binding.body.name == AND
+        return is_fixed and has_parts and len(binding.bounds) == 1
+
+    def _guard(self, term: Term, drawn: frozenset[str], text: str = "") -> Term:
         if isinstance(term, terms.Literal):
             return term
-        is_negation = isinstance(term, Builtin) and term.name in ("~", "\\notin")
-        reads = self._reads(term) or drawn
-        number = self._number(text_at(term.span), term, reads, is_negation=is_negation)
+        is_negation = _is_negation(term)
+        number = self._number(text or text_at(term.span), term, drawn, is_negation=is_negation)
         if number is None:
             return term
         switch = self._unless_dropped(number, terms.Literal(TRUE, term.span), term)
         self._conditions[switch] = number, term
+        return switch
+
+    def _guard_on_result(self, term: Term) -> Term:
+        """Rewrite a test of the next state. Its truth is not known beforehand, so it is negated."""
+        number = self._number(text_at(term.span), term, _variables_in(term), is_negation=False)
+        if number is None:
+            return term
+        switch = self._unless_dropped(number, negated(term), term)
+        self._afterwards[switch] = number
         return switch
 
     def _exists(self, binding: Binding, drawn: frozenset[str]) -> Term:
@@ -166,7 +209,7 @@ class _Rewritten:
         body = self._term(inner, drawn | reads)
         position = None if bound.is_tuple or not reads else _position(bound.names[0], body)
         text = f"{bound.names[0].text} \\in {text_at(domain.span)}"
-        number = None if position is None else self._number(text, domain, reads, is_negation=False)
+        number = None if position is None else self._number(text, domain, drawn, is_negation=False)
         if position is None or number is None:
             return replace(binding, bounds=(bound,), body=body)
         argument = applied("apply", self._reference(1, domain), _literal(position + 1, domain))
@@ -176,11 +219,12 @@ class _Rewritten:
         return rewritten
 
     def _number(
-        self, text: str, term: Term, reads: frozenset[str], *, is_negation: bool
+        self, text: str, term: Term, drawn: frozenset[str], *, is_negation: bool
     ) -> int | None:
         """The number of a new guard, if it may be dropped."""
         place = SourceLine(term.span.file, term.span.line)
-        guard = Guard(self._action.name, text, place, reads, is_negation)
+        named = self._reads(term)
+        guard = Guard(self._action.name, text, place, named or drawn, is_negation, not named)
         if not self._may_drop(guard):
             return None
         self.guards.append(guard)
@@ -210,6 +254,9 @@ class _Rewritten:
             match term:
                 case _ if term in self._conditions:
                     yield self._past_guard(term, scope, way)
+                case _ if term in self._afterwards:
+                    yield way
+                    yield way._replace(dropped=way.dropped | {self._afterwards[term]})
                 case Labelled(body=Builtin(arguments=(_, body))):
                     arguments = tuple(parts.value(argument, scope) for argument in term.arguments)
                     yield from self._through(body, scope, way._replace(arguments=arguments), known)
@@ -221,7 +268,9 @@ class _Rewritten:
                         )
                         ways = list(dict.fromkeys(ends))
                     yield from ways
-                case _ if not (parts.is_action(term) or is_statement(term)):
+                case _ if not (
+                    parts.is_action(term) or is_statement(term) or term in self._receipts
+                ):
                     if parts.is_true(term, scope):
                         yield way
                 case Builtin("\\/"):
@@ -267,6 +316,31 @@ class _Rewritten:
             if value not in members:
                 names = scope.names + bound.names
                 yield replace(scope, names=names, values=(*scope.values, value)), dropped
+
+
+def _is_negation(term: Term) -> bool:
+    match term:
+        case Builtin("~", (Builtin("="),)):
+            return False
+        case Builtin("~", (inner,)):
+            return not _is_negation(inner)
+    return isinstance(term, Builtin) and term.name == "\\notin"
+
+
+def _variables_in(term: Term) -> frozenset[str]:
+    if isinstance(term, Variable):
+        return frozenset([term.name])
+    return frozenset[str]().union(*map(_variables_in, terms.subterms(term)))
+
+
+def _is_false(term: Term) -> bool:
+    return isinstance(term, terms.Literal) and term.value is FALSE
+
+
+def _opposite_text(test: Term) -> str:
+    opposite = negated(test)
+    is_inner = isinstance(test, Builtin) and test.name == "~"
+    return text_at(opposite.span) if is_inner else f"~({text_at(test.span)})"
 
 
 def _literal(number: int, at: Term) -> Term:

@@ -16,6 +16,7 @@ from .....harness.lockstep.session_run import (
     with_strings,
 )
 from .....language.base.kinds import TrapKind
+from .....language.guards import Guard
 from .....language.instance import Instance
 from .....language.values.core import Value
 from .....support.errors import UsageError
@@ -44,6 +45,7 @@ class GuardDriver:
     """A `WalkDriver` whose walks are functions of itself. It keeps a session while that is sound.
 
     `path` has the steps that the session has taken, and `asked` the one that it is taking.
+    `aftereffects` has the guards whose refused steps were followed by a false invariant.
     """
 
     def __init__(
@@ -61,12 +63,14 @@ class GuardDriver:
         self.path: list[Edge] = []
         self.asked: Edge | None = None
         self.visible: set[str] = set()
+        self.aftereffects: dict[Guard, str] = {}
         self._graph = graph
         self._instance = instance
         self._adapter = adapter
         self._flaws = flaws
         self._patience = patience
         self._start = -1
+        self._refused: set[Guard] = set()
         self._has_refused = False
         self._run: SessionRun | None = None
 
@@ -111,6 +115,7 @@ class GuardDriver:
     def _begin(self, start: int) -> None:
         self.close()
         self._start = start
+        self._refused = set()
         self._has_refused = False
         instance = self._instance
         run = SessionRun(
@@ -132,23 +137,35 @@ class GuardDriver:
         """
         path = list(self.path)
         seen, is_sound = self._observed(edge)
-        is_expected = seen.target == edge.target or (edge.dropped and seen is _REFUSED)
+        is_expected = seen is _REFUSED if edge.dropped else seen.target == edge.target
         if self._has_refused and (seen.reaction is Reaction.FAILED or not is_expected):
+            refused = self._refused
             self.close()
             with suppress(ReplayStopped, UsageError):
                 if self.follow(self._start, path) is None:
-                    return self.ask(edge)
+                    again = self.ask(edge)
+                    if again.broken is None:
+                        self._note_aftereffect(refused, seen.broken)
+                    return again
             seen = Observation(Reaction.FAILED, because="the steps before it do not repeat")
             is_sound = False
         if not self._graph.is_of_design(edge):
             edge.seen = seen
         if seen.reaction is Reaction.REFUSED:
+            self._refused |= edge.dropped
             self._has_refused = True
         else:
             self.path.append(edge)
         if not is_sound:
             self.close()
         return seen
+
+    def _note_aftereffect(self, refused: set[Guard], broken: BrokenClaim | None) -> None:
+        """Code that queues a request takes two steps at once, so claims on steps do not count."""
+        if broken is None or broken.hidden or broken.raises or broken.name == ASSERTION:
+            return
+        if not self._graph.semantics.safety[broken.name].of_steps:
+            self.aftereffects |= dict.fromkeys(refused, broken.name)
 
     def _observed(self, edge: Edge) -> tuple[Observation, bool]:
         self._tick()
@@ -202,8 +219,9 @@ class GuardDriver:
         if has_no_new and not state_differences(before, others):
             return edge.target is None or bool(state_differences(graph.named(edge.target), shown))
         allowed = (other for other in graph.edges(edge.source) if not other.dropped)
-        alike = (x.target for x in allowed if x.label.kind is edge.label.kind in UNAIMED)
-        return any(not state_differences(graph.named(x), shown) for x in alike if x is not None)
+        alike = [x for x in allowed if x.label.kind is edge.label.kind in UNAIMED]
+        targets = (other.target for other in (*alike, *graph.alternatives(edge)))
+        return any(not state_differences(graph.named(x), shown) for x in targets if x is not None)
 
     def _taken(self, edge: Edge, shown: Named) -> Observation:
         """The observation of code that is where the spec would be."""
@@ -245,7 +263,7 @@ class GuardDriver:
     ) -> BrokenClaim | None:
         """A false claim among some, in a state with `changed` values. A certain one comes first."""
         found = list(self._false(edge, names, like, changed, shown))
-        return min(found, key=lambda claim: len(claim.hidden), default=None)
+        return min(found, key=lambda claim: (claim.raises, len(claim.hidden)), default=None)
 
     def _false(
         self, edge: Edge, names: Sequence[str], like: int, changed: dict[str, Value], shown: Named
@@ -260,6 +278,7 @@ class GuardDriver:
                     name, [graph.states[x] for x in numbers], changed
                 )
             except Exception:  # noqa: BLE001 - the code's values need not fit the spec's types
+                yield BrokenClaim(name, raises=True)
                 continue
             if holds:
                 continue

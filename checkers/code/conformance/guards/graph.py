@@ -12,12 +12,11 @@ from enum import Enum
 from itertools import count, islice
 from typing import NamedTuple
 
-from .....language.base.kinds import Kind, TrapKind
+from .....language.base.kinds import TrapKind
 from .....language.guards import Guard, UnguardedSemantics, UnguardedStep
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
 from .....traces.partial_states import Named
-from ....specs.explorer.queries.graph import StateGraph
 from .forms import InstanceForms
 from .rule import GuardRule
 
@@ -39,10 +38,14 @@ class Reaction(Enum):
 
 
 class BrokenClaim(NamedTuple):
-    """A claim that is false in the code's state, if the `hidden` variables are as in the spec."""
+    """A claim that is false in the code's state, if the `hidden` variables are as in the spec.
+
+    One that `raises` an error there is neither true nor false.
+    """
 
     name: str
     hidden: tuple[str, ...] = ()
+    raises: bool = False
 
 
 @dataclass(frozen=True)
@@ -97,13 +100,12 @@ class UnguardedGraph:
     def __init__(
         self,
         semantics: UnguardedSemantics,
-        explored: StateGraph,
         rule: GuardRule,
         claims: Collection[str] | None,
     ) -> None:
         self.semantics = semantics
         self.rule = rule
-        self.forms = InstanceForms(explored.instance)
+        self.forms = InstanceForms(rule.instance)
         self.tick: Callable[[], object] = lambda: None
         self.claims = [name for name in semantics.safety if claims is None or name in claims]
         self.states: list[State] = []
@@ -118,7 +120,6 @@ class UnguardedGraph:
         self._false: dict[tuple[int, ...], list[str]] = {}
         self._depth: dict[int, int] = {}
         self._sent: dict[tuple[object, ...], list[Label]] = {}
-        self._known = _labels_by_action(explored)
 
     def explore_design(self, most: int) -> None:
         """Find some of the design's states. A claim that the design itself breaks is left out."""
@@ -170,18 +171,23 @@ class UnguardedGraph:
         """True for a step that the design takes itself."""
         return not edge.dropped and edge.source in self.came
 
+    def alternatives(self, edge: Edge) -> list[Edge]:
+        """The allowed steps that differ from an edge only in what they choose."""
+        allowed = (other for other in self.edges(edge.source) if not other.dropped)
+        alike = (other for other in allowed if other.label.action == edge.label.action)
+        return [other for other in alike if other.label.parameters == edge.label.parameters]
+
     def edges(self, source: int) -> list[Edge]:
         """The steps out of a state, allowed or not."""
         if source not in self._edges:
             self.tick()
-            steps = dict.fromkeys(self._steps(self.states[source]))
-            restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
-            possible = (x for x in steps if not self.rule.downtime.rules_out(x, restarts))
+            state = self.states[source]
+            possible = self.rule.possible(state, list(dict.fromkeys(self._steps(state))))
             self._edges[source] = [self._edge(source, step) for step in possible]
         return self._edges[source]
 
     def _steps(self, state: State) -> Iterator[UnguardedStep]:
-        """Yield the steps. If some choice of a step is allowed, the others are not asked for."""
+        """Yield the steps. A label that is allowed in one way is not asked for in another."""
         semantics = self.semantics
         lacks_message = self.rule.network.lacks_message
         try:
@@ -191,9 +197,9 @@ class UnguardedGraph:
             return
         for action in semantics.actions:
             steps = semantics.unguarded_steps(action, state, self._known_in(state, action))
-            enabled = {step.label.parameters for step in steps if not step.dropped}
+            enabled = {step.label for step in steps if not step.dropped}
             for step in steps:
-                is_enabled = step.label.parameters in enabled
+                is_enabled = step.label in enabled
                 if not (step.dropped and (is_enabled or lacks_message(step.label, state))):
                     yield step
 
@@ -202,7 +208,7 @@ class UnguardedGraph:
         network = self.rule.network
         key = action, *(state[at] for at in network.carriers.get(action, ()))
         if key not in self._sent:
-            labels = self._known.get(action, ())
+            labels = self.rule.known.get(action, ())
             sent = (label for label in labels if not network.lacks_message(label, state))
             self._sent[key] = list(islice(sent, _KNOWN_LABELS))
         return self._sent[key]
@@ -232,7 +238,7 @@ class UnguardedGraph:
         try:
             return not self.semantics.holds(name, *states)
         except Trapped:
-            return False
+            return True
 
     def _violation(self, edge: Edge, came: dict[int, Edge]) -> str:
         """The claim that an edge was seen to break, or else is expected to; empty if none."""
@@ -283,14 +289,3 @@ class UnguardedGraph:
         while run[-1].source in came:
             run.append(came[run[-1].source])
         return self.run_to(run[-1].source) + run[::-1]
-
-
-def _labels_by_action(graph: StateGraph) -> dict[str, list[Label]]:
-    """The steps that the design takes in its first states, without their choices."""
-    found: dict[str, dict[Label, None]] = {}
-    for number in range(min(graph.expanded, 2000)):
-        for label in graph.labels(number):
-            found.setdefault(label.action, {})[
-                Label(label.action, label.kind, label.parameters)
-            ] = None
-    return {action: list(labels) for action, labels in found.items()}

@@ -3,31 +3,47 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from .....harness.assumptions import Assumptions
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
+from .....harness.lockstep.torn_steps import NETWORK_NAME
 from .....language.base.kinds import Kind
 from .....language.bound_parameters import size_attributes
-from .....language.guards import Guard
+from .....language.guards import Guard, UnguardedStep
+from .....language.values.core import State, Value
+from .....language.values.labels import Trap
 from ....specs.explorer.queries.graph import StateGraph
 from ..roles.downtime import Downtime
-from ..roles.network import Network
-from ..roles.sample import sampled_steps
+from ..roles.network import ROUTING_FIELDS, Network, taken_out
+from ..roles.sample import labels_by_action, sampled_steps
+
+_UPPER_LIMIT = re.compile(
+    r"(?:len|Len|Cardinality)?\(?(?:self\.)?(\w+)(?:\[.*\])?\)?\s*(?:<[^<]|=<|\\leq)"
+)
+_FIELD_EQUATION = re.compile(r"^\w+\.\w+ ?= ?[^=]|[^=<>!]= ?\w+\.\w+$")
 
 
 class GuardRule:
     """The rule for the guards of one instance. It notes those that it has been asked about."""
 
     def __init__(self, graph: StateGraph, assumptions: Assumptions) -> None:
-        self._instance = graph.instance
+        self.instance = graph.instance
         self._kinds = {action.name: action.kind for action in graph.instance.ir.actions}
         sample = list(sampled_steps(graph))
         self._taken = {steps[0].label.action for steps in sample}
+        self._names = [variable.name for variable in graph.instance.ir.variables]
+        self._named = set(filter(NETWORK_NAME.fullmatch, self._names))
+        self._start = graph.state(int(graph.initial[0]))
+        self._waiting: set[str] = set()
         self.assumptions = assumptions
         self.network = Network.of(graph, sample)
-        self.downtime = Downtime.of([x.name for x in graph.instance.ir.variables], sample)
+        self.downtime = Downtime.of(self._names, sample)
+        self.known = labels_by_action(graph)
+        """Some steps that the design takes."""
+        labels = (label for name in self.network.carriers for label in self.known.get(name, ()))
+        self._delivered = {x for label in labels for x in self.network.received(label, ())}
         self.receivers = {name for name, kind in self._kinds.items() if kind is Kind.DELIVER}
         """The actions that are known to take a message."""
         self.receivers |= self.network.carriers.keys()
@@ -37,24 +53,108 @@ class GuardRule:
         """The variables in which some guard looks if a node is up."""
 
     def may_drop(self, guard: Guard) -> bool:
-        """True if the code has to refuse a step for which a guard is false.
+        """True if the code has to refuse a step for which a guard is false, at least in some state.
 
-        An action that the instance never takes may be switched off by a parameter. A delivery's
-        guard that reads no variable only says for which action, or which node, the message is.
+        An action that the instance never takes may be switched off by a parameter.
         """
+        if guard.action not in self._taken:
+            return False
         kind = self._kinds[guard.action]
-        if kind in BY_ENVIRONMENT or guard.action not in self._taken:
+        if kind in BY_ENVIRONMENT or self.assumptions.covers(guard.action, kind, guard.text):
             return False
-        if self.assumptions.covers(guard.action, kind, guard.text):
-            return False
-        if guard.reads & self.network.variables and not guard.is_negation:
-            self.awaited |= guard.reads & self.network.variables
+        if awaited := self._awaited_by(guard):
+            self.awaited |= awaited
             self.receivers.add(guard.action)
-            return False
-        if guard.reads and guard.reads <= self.downtime.flags:
+            self._waiting.add(guard.action)
+            if guard.is_drawn:
+                return not _is_routing(guard)
+            return bool(guard.reads - awaited) and not guard.reads & self.downtime.flags
+        if self._reads_only_flags(guard):
             self.up |= guard.reads
+            return True
+        if guard.reads or guard.action not in self.receivers:
+            return True
+        return guard.action in self.network.carriers and not _is_routing(guard)
+
+    def possible(self, state: State, steps: Sequence[UnguardedStep]) -> Iterator[UnguardedStep]:
+        """Yield those of the steps out of a state that the code's world could ask it for."""
+        restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
+        tests = {step: list(filter(self._tests_message, step.dropped)) for step in steps}
+        handled: set[Value] = set()
+        if any(tests.values()):
+            others = (x for x in steps if not tests[x] and x.label.kind not in BY_ENVIRONMENT)
+            handled.update(message for step in others for message in self._received(state, step))
+        for step in steps:
+            if self.downtime.rules_out(step, restarts) or self._may_ask_the_dead(state, step):
+                continue
+            if not tests[step] or self._is_unwanted(state, step, tests[step], handled):
+                yield step
+
+    def uncertainty(self, guard: Guard) -> str:
+        """The reason, if there is one, why a dropped guard may describe the code's world."""
+        network = self.network
+        if self._reads_only_flags(guard):
+            return "the guard may be an assumption about the detection of failures"
+        if guard.is_negation or self._tests_message(guard):
+            return ""
+        if guard.action in self._waiting - network.carriers.keys() and _FIELD_EQUATION.search(
+            guard.text
+        ):
+            return "the step does not name its message, so the adapter may have made one up"
+        unsure = network.suspected | (network.variables & self._named)
+        waits_elsewhere = guard.action in self._waiting or guard.action in network.carriers
+        has_no_wait = self._kinds[guard.action] is Kind.DELIVER and not waits_elsewhere
+        is_own_limit = _is_limit(guard) and self._kinds[guard.action] is not Kind.INTERNAL
+        is_about_messages = guard.reads & unsure and not (guard.is_drawn or is_own_limit)
+        return "the guard may only wait for a message" if has_no_wait or is_about_messages else ""
+
+    def _awaited_by(self, guard: Guard) -> frozenset[str]:
+        """The variables in which a guard may wait for a message. Clients and timers seldom do."""
+        network = self.network
+        if guard.is_negation:
+            return frozenset()
+        if self._kinds[guard.action] in (Kind.REQUEST, Kind.TIMEOUT):
+            return guard.reads & network.certain
+        if _is_limit(guard) and guard.reads.isdisjoint(network.certain):
+            return frozenset()
+        return guard.reads & network.variables
+
+    def _tests_message(self, guard: Guard) -> bool:
+        """True for a dropped guard about a message, as opposed to one about the receiver alone."""
+        if guard.reads:
+            return bool(self._awaited_by(guard))
+        return guard.action in self.network.carriers
+
+    def _is_unwanted(
+        self, state: State, step: UnguardedStep, tests: list[Guard], handled: set[Value]
+    ) -> bool:
+        """True if a step takes a message that is on its way, and that no other step would take."""
+        received = self._received(state, step)
+        if len(tests) > 1 or not received or not received.isdisjoint(handled):
             return False
-        return bool(guard.reads) or guard.action not in self.receivers
+        if tests[0].is_drawn:
+            return received.isdisjoint(self._delivered)
+        return received <= self._taken_out(state, step)
+
+    def _received(self, state: State, step: UnguardedStep) -> frozenset[Value]:
+        return self.network.received(step.label, self._taken_out(state, step))
+
+    def _taken_out(self, state: State, step: UnguardedStep) -> set[Value]:
+        if isinstance(step.target, Trap):
+            return set()
+        changes = zip(self._names, state, step.target, strict=True)
+        pairs = (pair for name, *pair in changes if name in self.network.variables)
+        return {message for before, after in pairs for message in taken_out(before, after)}
+
+    def _reads_only_flags(self, guard: Guard) -> bool:
+        return bool(guard.reads) and guard.reads <= self.downtime.flags
+
+    def _may_ask_the_dead(self, state: State, step: UnguardedStep) -> bool:
+        """True if a step lacks a guard on who is up, in a state in which somebody may be down."""
+        if not any(map(self._reads_only_flags, step.dropped)):
+            return False
+        values = zip(self._names, state, self._start, strict=True)
+        return any(now != first for name, now, first in values if name in self.downtime.flags)
 
     def is_bound(self, guard: Guard) -> bool:
         """True for a guard that names a bound of the instance, of which code knows nothing."""
@@ -67,7 +167,19 @@ class GuardRule:
 
     @cached_property
     def _bounds(self) -> set[str]:
-        instance = self._instance
+        instance = self.instance
         sizes = instance.declared_sizes() or size_attributes(instance.spec)
         names = (*instance.parameters, *sizes.plain)
         return {name for name in names if sizes.names.is_bound(name) or name[:3].lower() == "max"}
+
+
+def _is_routing(guard: Guard) -> bool:
+    """True for a guard that says for which action, or which node, a message is."""
+    words = re.findall(r"\w+", guard.text)
+    return "isinstance" in words or not ROUTING_FIELDS.isdisjoint(words)
+
+
+def _is_limit(guard: Guard) -> bool:
+    """True for an upper limit on a size, which no message can satisfy by arriving."""
+    limit = _UPPER_LIMIT.match(guard.text)
+    return limit is not None and limit[1] in guard.reads

@@ -5,6 +5,7 @@
 3. It is asked for the other forbidden steps, since it may keep a guard only in some states, or lack
    two of which either would do.
 4. Wherever it has left the design, it is led on towards a violation, and then asked for every step.
+5. Refused steps are mixed into runs of the design, since code may remember them to its harm.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from __future__ import annotations
 import random
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from itertools import chain, zip_longest
@@ -44,6 +46,8 @@ _STEPS_PER_STATE = 8
 in the searches for need together."""
 _LEAST_STATES = 200  # of any search
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
+_AFTER_REFUSALS = 300  # steps of the runs that go on after refusals
+_WALK = 8  # allowed steps of each such run
 _LONGEST = 100  # steps of a run that is explored outside the design
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
@@ -75,7 +79,7 @@ def check_guards(
     if semantics is None:
         what = "processes" if instance.processes else "a spec without source"
         return GuardCoverage(omissions=(OmissionKind.OTHER_GUARDS.of(f"the guards of {what}"),))
-    graph = UnguardedGraph(semantics, explored, rule, claims)
+    graph = UnguardedGraph(semantics, rule, claims)
     if not (graph.claims or semantics.machine.has_assertions()):
         return GuardCoverage()
     tester = _GuardTester(graph, explored, adapter, options, StepCount(steps))
@@ -164,12 +168,22 @@ class _GuardTester:
             )
             ended = run_with_timeouts(
                 driver,
-                [self._lead_to_needed, self._ask_in_design, self._lead_on, self._ask_outside],
+                [
+                    self._lead_to_needed,
+                    self._ask_in_design,
+                    self._lead_on,
+                    self._ask_outside,
+                    self._go_on_after_refusals,
+                ],
                 call_limit=call_limit(patience, self._adapter, ()),
                 idle_limit=patience,
                 deadline=deadline,
                 tell=lambda steps: self._options.progress(f"testing guards, {steps:,} steps"),
             )
+            for guard in driver.aftereffects.keys() & self._needed.keys():
+                claim = driver.aftereffects[guard]
+                why = f"the code refuses the step, but {claim} breaks later in the same session"
+                self._undecided.setdefault(guard, why)
             if ended is StopReason.INTERRUPTED:
                 raise KeyboardInterrupt
             self._is_late |= ended is StopReason.LATE
@@ -259,6 +273,43 @@ class _GuardTester:
             self._ask_all(driver, run, [x for x in later if x.seen is None])
             waiting += later
         self._is_followed = True
+
+    def _go_on_after_refusals(self, driver: GuardDriver) -> None:
+        """Take random runs of the design, and ask on the way for steps that were refused."""
+        graph = self._graph
+        chance = random.Random(self._options.seed)
+        refused = [edge for edge in graph.forbidden if self._is_kept(edge)]
+        refused = [edge for edge in refused if not edge.dropped.isdisjoint(self._needed)]
+        end = self._done.steps + min(_AFTER_REFUSALS, self._done.most // 10)
+        for _ in range(min(_WALK * len(refused), _AFTER_REFUSALS)):
+            if self._done.steps >= end or driver.aftereffects:
+                return
+            driver.close()
+            with suppress(ReplayStopped, UsageError):
+                self._walk_from(driver, chance.choice(refused).source, chance)
+
+    def _walk_from(self, driver: GuardDriver, state: int, chance: random.Random) -> None:
+        graph = self._graph
+        run = graph.run_to(state)
+        start = run[0].source if run else state
+        for _ in range(_WALK):
+            edges = graph.edges(state)
+            refused = list(filter(self._is_kept, edges))
+            for edge in chance.choices(refused, k=3) if refused else ():
+                if driver.follow(start, run) is not None or not self._is_kept(edge):
+                    return
+                driver.ask(edge)
+            allowed = [edge for edge in edges if not edge.dropped and edge.target in graph.came]
+            if not allowed:
+                return
+            step = chance.choice(allowed)
+            run.append(step)
+            if step.target is None or driver.follow(start, run) is not None:
+                return
+            state = step.target
+
+    def _is_kept(self, edge: Edge) -> bool:
+        return _reaction(edge) is Reaction.REFUSED and self._is_open(edge)
 
     def _ask_all(self, driver: GuardDriver, run: list[Edge], edges: Sequence[Edge]) -> None:
         """Ask for some steps out of the state at the end of a run."""
@@ -360,10 +411,12 @@ class _GuardTester:
         seen = run[-1].seen
         assert seen is not None
         assert seen.broken is not None
-        claim, hidden = seen.broken
+        claim, hidden, raises = seen.broken
         is_guessed = any(_reaction(edge) is Reaction.UNSEEN for edge in run)
         if claim == ASSERTION:
             self._leave_undecided(run, "the code takes the step, and an assertion fails")
+        elif raises:
+            self._leave_undecided(run, f"the code takes the step, and {claim} then raises an error")
         elif hidden:
             why = f"{claim} may be broken, but the adapter does not show {', '.join(hidden)}"
             self._leave_undecided(run, why)
@@ -371,9 +424,18 @@ class _GuardTester:
             self._leave_undecided(
                 run, f"{claim} breaks, unless a hidden variable rules the run out"
             )
+        elif reason := self._uncertainty(run):
+            self._leave_undecided(run, f"the code takes the step and breaks {claim}, but {reason}")
         else:
             self._findings.append(finding_of(self._graph, self._instance, run))
             self._missing |= dict.fromkeys(_guards_of(run), claim)
+
+    def _uncertainty(self, run: list[Edge]) -> str:
+        """The reason, if there is one, why the code may never meet a run outside the test."""
+        graph = self._graph
+        if any(edge.dropped and graph.alternatives(edge) for edge in run):
+            return "the adapter may have forced a choice that the code would not make"
+        return next(filter(None, map(graph.rule.uncertainty, _guards_of(run))), "")
 
     def _leave_undecided(self, run: list[Edge], why: str) -> None:
         for guard in _guards_of(run):

@@ -25,9 +25,11 @@ class Downtime:
         """Learn from the steps of each action.
 
         A flag is changed by every step of some crash, and only by crashes and restarts. It holds no
-        number, as an epoch would. A mode is changed by every step of some crash and some restart.
+        number, as an epoch would. If restarts undo a part of a crash, only that part counts.
+        A mode is changed by every step of some crash and some restart.
         """
         always: dict[Kind, set[int]] = {Kind.CRASH: set(), Kind.RESTART: set()}
+        crashes: list[set[int]] = []
         by_others: set[int] = set()
         counting: set[int] = set()
         for steps in sample:
@@ -37,8 +39,11 @@ class Downtime:
                 by_others = by_others.union(*changes)
                 continue
             always[kind] |= set.intersection(*changes)
+            if kind is Kind.CRASH:
+                crashes.append(set.intersection(*changes))
             counting |= {at for at in changes[0] if _is_count(steps[0].after[at])}
-        flags = always[Kind.CRASH] - by_others - counting
+        candidates = (changed - by_others - counting for changed in crashes)
+        flags = {at for own in candidates for at in own & always[Kind.RESTART] or own}
         modes = (always[Kind.CRASH] & always[Kind.RESTART]) - flags
         return cls(frozenset(names[at] for at in flags), frozenset(names[at] for at in modes))
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from .....harness.lockstep.torn_steps import NETWORK_NAME, holds_message
@@ -12,18 +13,28 @@ from .....language.values.core import State, Value
 from .....language.values.labels import Label
 from .....traces.claims.disabled import FalseGuard
 from .....traces.display.events import message_of
+from .....traces.display.glossary import RECEIVERS
+from .....traces.formatting import is_record, record_fields
 from ....specs.explorer.queries.graph import StateGraph
 from .sample import SampledStep
 
+ROUTING_FIELDS = frozenset({"type", "kind", "tag", "mtype", *RECEIVERS})
+"""The fields that say for which action, or which node, a message is."""
 _NEGATION = re.compile(r"^not\b|\bnot in\b|^~|\\notin")
 
 
 @dataclass(frozen=True)
 class Network:
-    """The `variables` that hold messages, and those in which each action finds its argument."""
+    """The `variables` that hold messages, and those in which each action finds its argument.
+
+    Deliveries were seen to take messages from the `certain` ones. The `suspected` variables are not
+    counted, but their records may be messages in a spec that marks no action as a delivery.
+    """
 
     variables: frozenset[str]
     carriers: Mapping[str, frozenset[int]]
+    certain: frozenset[str]
+    suspected: frozenset[str]
 
     @classmethod
     def of(cls, graph: StateGraph, sample: Iterable[list[SampledStep]]) -> Network:
@@ -31,7 +42,7 @@ class Network:
 
         A variable counts if a delivery always finds its message there, or else empties it. So does
         one with a usual name, such as `msgs`. In a spec that marks no action as a delivery, any
-        internal step whose argument is a record may be one.
+        internal step may be one if it consumes a record, or takes one with a type or a receiver.
         """
         ir = graph.instance.ir
         names = [variable.name for variable in ir.variables]
@@ -41,13 +52,29 @@ class Network:
         start = graph.state(int(graph.initial[0]))
         found = set(named)
         carriers = {}
+        suspected: set[int] = set()
         for steps in (steps for steps in sample if steps[0].label.kind is kind):
-            if own := _carriers(steps, start, named):
+            own = _carriers(steps, start, named)
+            if own and (has_deliveries or own & named or _is_delivery(steps, own)):
                 carriers[steps[0].label.action] = own
                 found |= own
-            elif has_deliveries and not named:
+            elif not has_deliveries:
+                suspected |= own | _with_routed_records(steps, start)
+            elif not named:
                 found |= _emptied(steps, start)
-        return cls(frozenset(names[at] for at in found), carriers)
+        certain = {at for own in carriers.values() for at in own}
+        if has_deliveries and not certain:
+            certain = set(named)
+        return cls(
+            variables=frozenset(names[at] for at in found),
+            carriers=carriers,
+            certain=frozenset(names[at] for at in certain),
+            suspected=frozenset(names[at] for at in suspected - found),
+        )
+
+    def received(self, label: Label, taken: Iterable[Value]) -> frozenset[Value]:
+        """The messages of a step: its argument, or else those `taken` out of the network."""
+        return frozenset([_message(label)] if label.action in self.carriers else taken)
 
     def lacks_message(self, label: Label, state: State) -> bool:
         """True for the delivery of a message that is not on its way."""
@@ -58,6 +85,42 @@ class Network:
         """True for a false guard that wants some message to be on its way."""
         words = re.findall(r"\w+", " ".join([guard.text, *(name for name, _ in guard.values)]))
         return not self.variables.isdisjoint(words) and not _NEGATION.search(guard.text)
+
+
+def taken_out(before: Value, after: Value) -> set[Value]:
+    """The messages that a step takes out of a set, a sequence, or one of these for each node."""
+    return set(Counter(_contents(before)) - Counter(_contents(after)))
+
+
+def _contents(value: Value) -> Iterator[Value]:
+    if isinstance(value, Mapping) and not is_record(value):
+        for part in value.values():
+            yield from _contents(part)
+    elif isinstance(value, frozenset | tuple):
+        yield from value
+
+
+def _is_routed(value: Value) -> bool:
+    return any(name in ROUTING_FIELDS for name, _ in record_fields(value))
+
+
+def _is_delivery(steps: list[SampledStep], carriers: frozenset[int]) -> bool:
+    """True if the steps of an action, whose argument some variables hold, look like deliveries."""
+    return any(
+        _is_routed(_message(step.label)) or not holds_message(step.after[at], _message(step.label))
+        for step in steps
+        for at in carriers
+    )
+
+
+def _with_routed_records(steps: list[SampledStep], start: State) -> set[int]:
+    """The variables that gain records with a type or a receiver."""
+    return {
+        at
+        for step in steps
+        for at, first in enumerate(start)
+        if any(map(_is_routed, taken_out(step.before[at], first)))
+    }
 
 
 def _message(label: Label) -> Value:
@@ -84,7 +147,8 @@ def _carriers(steps: list[SampledStep], start: State, named: frozenset[int]) -> 
         for at in holding
         if not all(holds_message(step.after[at], message) for step, message in pairs)
     )
-    return holding & named or taken_from or holding
+    is_ambiguous = len(holding) > 1 and not any(is_record(message) for _, message in pairs)
+    return holding & named or taken_from or (frozenset() if is_ambiguous else holding)
 
 
 def _emptied(steps: list[SampledStep], start: State) -> set[int]:

@@ -12,6 +12,7 @@ from .....language.values.labels import Label
 from ....specs.explorer.queries.graph import StateGraph
 
 _PER_ACTION = 60
+_FIRST_STATES = 2000
 
 
 class SampledStep(NamedTuple):
@@ -38,3 +39,16 @@ def sampled_steps(graph: StateGraph) -> Iterator[list[SampledStep]]:
             after = graph.state(graph.target.item(edge))
             steps.append(SampledStep(graph.state(source), label, after))
         yield steps
+
+
+def labels_by_action(graph: StateGraph) -> dict[str, list[Label]]:
+    """Steps of the design's first states, among which all their arguments and choices occur."""
+    found: dict[str, list[Label]] = {}
+    seen: set[tuple[object, ...]] = set()
+    for number in range(min(graph.expanded, _FIRST_STATES)):
+        for label in graph.labels(number):
+            parts = {(label.action, label.parameters), (label.action, *label.choices)}
+            if not parts <= seen:
+                seen |= parts
+                found.setdefault(label.action, []).append(label)
+    return found
