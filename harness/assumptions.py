@@ -18,6 +18,11 @@ class TrustedGuard:
     condition: str = ""
     because: str = ""
 
+    @property
+    def name(self) -> str:
+        """The entry as it is written."""
+        return f"{self.action}: {self.condition}" if self.condition else str(self.action)
+
     def covers(self, action: str, kind: Kind, guard: str) -> bool:
         """True for a guard, given by its text, that this entry is about."""
         if self.action not in (action, kind):

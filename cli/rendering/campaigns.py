@@ -44,7 +44,7 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     result = report.result
     first = decisive(result)
     if first is not None:
-        yield from (f"  {line}" for line in explanation(report, first))
+        yield from (f"  {line}" for line in (*explanation(report, first), *result.remarks))
     yield from _titles(report)
     yield from remarks_on(report.instance, report.opinion)
     if is_verbose():

@@ -103,6 +103,7 @@ class OmissionKind(BaseKind):
         "show more in `project`, raise `StepRefused` for a refusal, or add it to `trusted`",
     )
     ASSUMED_GUARD = _LIMIT, "guards that are assumed: {}", "take them out of `trusted`"
+    UNUSED_ASSUMPTION = _LIMIT, "entries of `trusted` that match no guard: {}", "correct them"
     NETWORK_GUARD = (
         _LIMIT,
         "guards that wait for a message in {}",

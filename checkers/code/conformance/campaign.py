@@ -14,6 +14,7 @@ import numpy as np
 
 from ....harness import outside
 from ....harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
+from ....harness.assumptions import Assumptions
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
 from ....harness.fail_stop import surviving_exits
@@ -28,7 +29,7 @@ from ....traces.trace import Outcome, Setting, stored
 from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
-from .tested_guards import TestedGuard, combined
+from .tested_guards import GuardVerdict, TestedGuard, combined
 from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
 from .wrong_results import result_group
@@ -566,6 +567,12 @@ class _Campaign:
                 self.finding = _Finding(stage, about, instance, replace(groups.pop(0), doubt=None))
             known = [group.guard.names for group in self.tolerated if group.guard]
             self.tolerated += [x for x in groups if x.guard and x.guard.names not in known]
+        used = {guard.name for guard in self.guards if guard.verdict is GuardVerdict.ASSUMED}
+        written = (
+            x.name for x in Assumptions.of(self.adapter).entries if isinstance(x.action, str)
+        )
+        unused = (f"`{name}`" for name in written if name not in used)
+        self.omissions += OmissionKind.UNUSED_ASSUMPTION.each(unused if self.guard_steps else ())
 
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""

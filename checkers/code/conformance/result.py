@@ -41,6 +41,9 @@ REMARKED = (
     OmissionKind.NO_LOSS,
     OmissionKind.UNSENT_MESSAGE,
     OmissionKind.ASSUMED_GUARD,
+    OmissionKind.UNUSED_ASSUMPTION,
+    OmissionKind.NETWORK_GUARD,
+    OmissionKind.DOWNTIME_GUARD,
     OmissionKind.UNCALLED_FUNCTION,
 )
 """The kinds of omission that `Conformance.remarks` has."""
@@ -342,6 +345,8 @@ class Conformance:
         kinds = set(REMARKED) - {OmissionKind.UNCALLED_FUNCTION}
         found = [omission for omission in self.omissions(beyond=False) if omission.kind in kinds]
         found += OmissionKind.UNCALLED_FUNCTION.each(names)
+        if self.failed_stage is CampaignStage.GUARDS:  # A misspelt assumption may be its cause.
+            return sentences(x for x in found if x.kind is OmissionKind.UNUSED_ASSUMPTION)
         return () if self.failed_stage else sentences(found)
 
     @property
@@ -426,6 +431,8 @@ class Conformance:
         for guard in self.guards:
             if guard.verdict is GuardVerdict.UNDECIDED:
                 yield OmissionKind.UNTESTED_GUARD.of(f"`{guard.name}`", guard.because, guard.place)
+            elif guard.verdict is GuardVerdict.UNTRIED:
+                yield OmissionKind.UNTESTED_WORK.of(f"the guard `{guard.name}`")
             elif guard.verdict is GuardVerdict.ASSUMED:
                 yield OmissionKind.ASSUMED_GUARD.of(f"`{guard.name}`")
 

@@ -14,13 +14,15 @@ class GuardVerdict(Enum):
     """The behaviour of the code at a guard. If instances differ, the earlier member counts.
 
     MISSING: the code goes on, and a claim breaks in its state. UNDECIDED: that is not known.
-    HARMLESS: it goes on, but no claim breaks. KEPT: it refuses. ASSUMED: it was not asked.
+    HARMLESS: it goes on, but no claim breaks. KEPT: it refuses. UNTRIED: no time was left
+    to ask it. ASSUMED: it was not to be asked.
     """
 
     MISSING = "missing"
     UNDECIDED = "undecided"
     HARMLESS = "harmless"
     KEPT = "kept"
+    UNTRIED = "untried"
     ASSUMED = "assumed"
 
 
@@ -59,6 +61,8 @@ class TestedGuard:
                 return "the code takes the step without it, but no claim breaks in its state"
             case GuardVerdict.KEPT:
                 return f"the code refused the step {counted(self.refusals, 'time')}"
+            case GuardVerdict.UNTRIED:
+                return "no time was left to ask the code"
             case GuardVerdict.ASSUMED:
                 return ": ".join(filter(None, ("assumed, and not tested", self.because)))
 

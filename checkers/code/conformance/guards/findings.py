@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import replace
 
-from .....harness.assumptions import Assumptions
 from .....language.base.kinds import Kind
 from .....language.instance import Instance
 from .....support.omissions import OmissionKind
@@ -15,6 +14,7 @@ from .....traces.trace import Outcome, Trace, TraceMeta, stored
 from ..result import Divergence, DivergenceGroup, MissingGuard
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph
+from .rule import GuardRule
 
 
 def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> DivergenceGroup:
@@ -56,11 +56,9 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
 
 
-def assumed_guards(assumptions: Assumptions, actions: Mapping[str, Kind]) -> Iterator[TestedGuard]:
-    """An entry for each assumption that an adapter declares about some actions."""
-    for entry in assumptions.entries:
+def assumed_guards(rule: GuardRule) -> Iterator[TestedGuard]:
+    """An entry for each assumption of the adapter that applies."""
+    for entry in filter(rule.applies, rule.assumptions.entries):
         action = entry.action
-        if action not in (*actions, *actions.values()):
-            continue
         name = f"every {action.value} step" if isinstance(action, Kind) else action
         yield TestedGuard(name, entry.condition, GuardVerdict.ASSUMED, because=entry.because)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
-from .....harness.assumptions import Assumptions
+from .....harness.assumptions import Assumptions, TrustedGuard
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.lockstep.torn_steps import NETWORK_NAME
 from .....language.base.kinds import Kind
@@ -22,6 +22,8 @@ from ..roles.sample import labels_by_action, sampled_steps
 _UPPER_LIMIT = re.compile(
     r"(?:len|Len|Cardinality)?\(?(?:self\.)?(\w+)(?:\[.*\])?\)?\s*(?:<[^<]|=<|\\leq)"
 )
+_ENDS_IN_NUMBER = re.compile(r"(?:<=?|\\leq)\s*\d+$")
+_TYPE_INVARIANT = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
 _FIELD_EQUATION = re.compile(r"^\w+\.\w+ ?= ?[^=]|[^=<>!]= ?\w+\.\w+$")
 
 
@@ -37,6 +39,7 @@ class GuardRule:
         self._named = set(filter(NETWORK_NAME.fullmatch, self._names))
         self._start = graph.state(int(graph.initial[0]))
         self._waiting: set[str] = set()
+        self._seen: set[Guard] = set()
         self.assumptions = assumptions
         self.network = Network.of(graph, sample)
         self.downtime = Downtime.of(self._names, sample)
@@ -60,6 +63,7 @@ class GuardRule:
         if guard.action not in self._taken:
             return False
         kind = self._kinds[guard.action]
+        self._seen.add(guard)
         if kind in BY_ENVIRONMENT or self.assumptions.covers(guard.action, kind, guard.text):
             return False
         if awaited := self._awaited_by(guard):
@@ -75,6 +79,12 @@ class GuardRule:
         if guard.reads or guard.action not in self.receivers:
             return True
         return guard.action in self.network.carriers and not _is_routing(guard)
+
+    def applies(self, entry: TrustedGuard) -> bool:
+        """False for an assumption that names no action, or no guard that was seen to be false."""
+        if not entry.condition:
+            return any(entry.covers(action, kind, "") for action, kind in self._kinds.items())
+        return any(entry.covers(x.action, self._kinds[x.action], x.text) for x in self._seen)
 
     def possible(self, state: State, steps: Sequence[UnguardedStep]) -> Iterator[UnguardedStep]:
         """Yield those of the steps out of a state that the code's world could ask it for."""
@@ -157,12 +167,17 @@ class GuardRule:
         return any(now != first for name, now, first in values if name in self.downtime.flags)
 
     def is_bound(self, guard: Guard) -> bool:
-        """True for a guard that names a bound of the instance, of which code knows nothing."""
+        """True for a guard that may only keep the instance small, of which code knows nothing.
+
+        It names a bound of the instance, or keeps a variable below a fixed number.
+        """
+        if _is_limit(guard) and _ENDS_IN_NUMBER.search(guard.text):
+            return True
         return not self._bounds.isdisjoint(re.findall(r"\w+", guard.text))
 
     def counting(self, claims: Sequence[str], dropped: Iterable[Guard]) -> Sequence[str]:
         """The claims that count after some guards were dropped. `TypeOK` ends at the bounds."""
-        others = [name for name in claims if not name.lower().startswith("type")]
+        others = [name for name in claims if not _TYPE_INVARIANT.fullmatch(name)]
         return others if len(others) < len(claims) and any(map(self.is_bound, dropped)) else claims
 
     @cached_property

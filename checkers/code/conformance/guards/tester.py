@@ -48,7 +48,7 @@ _LEAST_STATES = 200  # of any search
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
 _AFTER_REFUSALS = 300  # steps of the runs that go on after refusals
 _WALK = 8  # allowed steps of each such run
-_LONGEST = 100  # steps of a run that is explored outside the design
+_LONGEST = 30  # steps outside the design, of a run that is explored
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
 
@@ -266,7 +266,8 @@ class _GuardTester:
             if self._leaves_bounds(edge):
                 continue
             run = graph.run_over(edge, came)
-            if self._done.steps >= self._done.most or len(run) > _LONGEST:
+            outside_steps = sum(not graph.is_of_design(step) for step in run)
+            if self._done.steps >= self._done.most or outside_steps > _LONGEST:
                 return
             came[end] = edge
             later = [x for x in graph.edges(end) if not self._unsent(driver, [*run, x])]
@@ -470,7 +471,7 @@ class _GuardTester:
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
         omissions = list(self._limits())
         return GuardCoverage(
-            guards=(*guards, *assumed_guards(graph.rule.assumptions, graph.semantics.actions)),
+            guards=(*guards, *assumed_guards(graph.rule)),
             findings=tuple(self._findings),
             omissions=tuple(omissions),
             steps=self._done.steps,
@@ -499,6 +500,8 @@ class _GuardTester:
             because = "the code takes the step without it, and not all that follows was tried"
         elif self._refusals[guard]:
             verdict = GuardVerdict.KEPT
+        elif self._is_late:
+            verdict = GuardVerdict.UNTRIED
         else:
             verdict = GuardVerdict.UNDECIDED
             because = "the code was not asked for the step"
@@ -520,7 +523,7 @@ class _GuardTester:
         yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
         for guard in self._lacked:
             is_listed = guard in self._needed or guard in self._missing or guard in self._undecided
-            if not (is_listed or rule.is_bound(guard)):
+            if not is_listed:
                 yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
 
 

@@ -12,6 +12,8 @@ import pytest
 
 from quorate import api
 from quorate.checkers.code.conformance import conform
+from quorate.checkers.code.conformance.guards import tester
+from quorate.checkers.code.conformance.timeouts import StopReason
 from quorate.harness import Control, StepRefused
 from quorate.language import (
     Node,
@@ -213,6 +215,20 @@ def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
     result = run(variant(may_trim=may_trim))
     assert result.agreement.value == "conforms"
     assert verdicts(result) == {SHIPPED: "undecided"}
+
+
+@pytest.mark.parametrize("entry", ["trin", "trim: segment in self.shiped"])
+def test_a_misspelt_assumption_is_named(entry):
+    result = run(Careless, trusted=[entry])
+    assert verdicts(result) == {SHIPPED: "missing"}
+    assert result.remarks == (f"entries of `trusted` that match no guard: `{entry}`",)
+
+
+def test_a_guard_for_which_no_time_is_left_is_only_a_doubt_about_time(monkeypatch):
+    monkeypatch.setattr(tester, "run_with_timeouts", lambda *_, **__: StopReason.LATE)
+    result = run(Server)
+    assert verdicts(result) == {SHIPPED: "untried"}
+    assert doubts(result) == {"UNTESTED_WORK"}
 
 
 def test_a_refusal_may_leave_a_trace_in_the_adapter():
@@ -435,7 +451,12 @@ class Counting(Server):
 
 
 @pytest.mark.parametrize(
-    ("guard", "domain"), [("CanTrim(s)", "Segments"), (r"s \in local", "shipped")]
+    ("guard", "domain"),
+    [
+        ("CanTrim(s)", "Segments"),
+        (r"CanTrim(s) /\ trims < 1", "Segments"),
+        (r"s \in local", "shipped"),
+    ],
 )
 @pytest.mark.parametrize(
     ("may_trim", "verdict"), [(Server.may_trim, "kept"), (Careless.may_trim, "missing")]
