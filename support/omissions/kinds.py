@@ -109,7 +109,7 @@ class OmissionKind(BaseKind):
         "guards that wait for a message in {}",
         "let the spec keep what a node has received",
     )
-    DOWNTIME_GUARD = _LIMIT, "steps of nodes that are down by {}", "add --beyond"
+    DOWNTIME_GUARD = _LIMIT, "steps of nodes that are down, according to {}", "add --beyond"
     IGNORED_GUARD = (
         _LIMIT,
         "guards that the code lacks, and that no invariant was seen to need: {}",
