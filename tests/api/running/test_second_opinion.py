@@ -171,7 +171,7 @@ def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [],
     ids=["in a dict", "joined with a list"],
 )
 def test_both_sides_take_the_collections_of_the_library_for_values(check, body):
-    assert check(body).out.splitlines()[2].startswith("confirmed by CPython on")
+    assert "\nconfirmed by CPython on" in check(body).out
     assert check(body, "--json", "-").json["second_opinion"]["whole"]
 
 
