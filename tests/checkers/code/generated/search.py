@@ -186,7 +186,7 @@ class Machine:
         return None
 
     def along(self, run: Iterable[Move], reported: Collection[str]) -> list[tuple[dict, object]]:
-        """What is reported after each step of a run. A step that cannot come is skipped."""
+        """The reports after each step of a run. A step that cannot come is skipped."""
         state = self.initial
         seen = []
         for move in run:
