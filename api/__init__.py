@@ -9,20 +9,21 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from .. import moved  # noqa: F401 - keeps old import paths working
-from ..support.version import VERSION as __version__  # noqa: N811
+from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.support.version import VERSION as __version__  # noqa: N811
 
 if TYPE_CHECKING:
-    from ..checkers.code.stress.target import NodeGroup, StressTarget
-    from ..checkers.errors import SpecProblem
-    from ..checkers.specs.review.result import ReviewResult
-    from ..language.base.diagnostics import SpecErrors
-    from ..reports.contents import ReportContents
-    from ..reports.judged import JobResult
-    from ..reports.measures import MarkovReport
-    from ..support.errors import UsageError
-    from ..support.limits import LimitReached
-    from ..support.results import Status
+    from quorate.checkers.code.stress.target import NodeGroup, StressTarget
+    from quorate.checkers.errors import SpecProblem
+    from quorate.checkers.specs.review.result import ReviewResult
+    from quorate.language.base.diagnostics import SpecErrors
+    from quorate.reports.contents import ReportContents
+    from quorate.reports.judged import JobResult
+    from quorate.reports.measures import MarkovReport
+    from quorate.support.errors import UsageError
+    from quorate.support.limits import LimitReached
+    from quorate.support.results import Status
+
     from .catalog.configuration import CiConfiguration
     from .functions.bisect import BisectReport, bisect
     from .functions.check import check

@@ -9,12 +9,13 @@ from enum import Enum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..checkers.code.stages import CampaignStage, stages_named
-from ..harness.adapter import Adapter, Control
-from ..harness.nodes.events import NodeSystem
-from ..language.spec import Spec
-from ..support.errors import UsageError
-from ..support.suggestions import brief
+from quorate.checkers.code.stages import CampaignStage, stages_named
+from quorate.harness.adapter import Adapter, Control
+from quorate.harness.nodes.events import NodeSystem
+from quorate.language.spec import Spec
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief
+
 from .catalog.imports import require_unedited
 from .catalog.objects import hold
 

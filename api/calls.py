@@ -13,13 +13,14 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
-from ..harness.older_threads import doubting_older_threads
-from ..language.base.caches import forget_globals
-from ..language.base.stack import on_large_stack
-from ..language.cpython.failures import watched_without_signals
-from ..language.ir.capacity import OutOfCapacity
-from ..support.errors import UsageError
-from ..support.limits import Limit, LimitReached
+from quorate.harness.older_threads import doubting_older_threads
+from quorate.language.base.caches import forget_globals
+from quorate.language.base.stack import on_large_stack
+from quorate.language.cpython.failures import watched_without_signals
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, LimitReached
+
 from .arguments import refusal
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ..runtime.node.config import ConfigError
-from ..support.errors import UsageError
+from quorate.runtime.node.config import ConfigError
+from quorate.support.errors import UsageError
 
 _EXTRA = ("grpc", "httptools", "msgspec", "prometheus_client", "uvloop")
 

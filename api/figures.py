@@ -7,16 +7,17 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from ..support.escaping import plain
-from ..support.omissions import doubt_lines
-from ..traces.formatting import step_text
+from quorate.support.escaping import plain
+from quorate.support.omissions import doubt_lines
+from quorate.traces.formatting import step_text
 
 if TYPE_CHECKING:
-    from ..language.instance import Instance
-    from ..reports.counterexample import CounterexampleView, ReplayLane
-    from ..reports.summaries import NodeSummary
-    from ..support.results import CommandResult
-    from ..traces.trace import Trace
+    from quorate.language.instance import Instance
+    from quorate.reports.counterexample import CounterexampleView, ReplayLane
+    from quorate.reports.summaries import NodeSummary
+    from quorate.support.results import CommandResult
+    from quorate.traces.trace import Trace
+
     from .catalog.model import Model
     from .running.causes import DivergenceCause
 
@@ -39,7 +40,7 @@ class Figure:
 
 def result_html(result: CommandResult[Any], notes: Iterable[str], figures: Iterable[Figure]) -> str:
     """A fragment of HTML with a verdict, its doubts and notes, and its first figures."""
-    from ..reports.html import template
+    from quorate.reports.html import template
 
     first = list(islice(figures, MOST_FIGURES + 1))
     remarks = [*doubt_lines(result.omissions), *notes]
@@ -61,7 +62,7 @@ def trace_figure(
     cause: DivergenceCause | None = None,
 ) -> Figure:
     """A trace to step through. `lane` is the code's run along it, and `cause` has its lines."""
-    from ..reports.counterexample import counterexample
+    from quorate.reports.counterexample import counterexample
 
     title = ": ".join(filter(None, (model.spec_name, trace.meta.property)))
     if len(trace) > MOST_STEPS:
@@ -80,7 +81,7 @@ def trace_figure(
 
 def node_figures(test: NodeSummary, model: Model, instance: Instance) -> Iterator[Figure]:
     """The first failure of free nodes to step through, and the words on all of them."""
-    from ..reports.counterexample import run_of_nodes
+    from quorate.reports.counterexample import run_of_nodes
 
     for first in test.failures[:1]:
         shown = run_of_nodes(first.trace, test.hosts, first.why)
@@ -91,7 +92,8 @@ def node_figures(test: NodeSummary, model: Model, instance: Instance) -> Iterato
 def _stepper(
     title: str, shown: CounterexampleView, model: Model, instance: Instance, blamed: object
 ) -> Figure:
-    from ..reports.html import STEPPER, STYLES, inlined, template
+    from quorate.reports.html import STEPPER, STYLES, inlined, template
+
     from .judging.report_data import glossary_of
 
     page = template("embedded.html").render(
@@ -107,7 +109,7 @@ def _stepper(
 
 
 def _trace_lines(shown: CounterexampleView) -> Iterator[str]:
-    from ..reports.counterexample import parts_of
+    from quorate.reports.counterexample import parts_of
 
     for row in shown.steps:
         yield f"{row.number}. {row.text or 'initial state'}"

@@ -8,9 +8,10 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from ..support.errors import UsageError
-from ..support.files import write_whole
-from ..support.passwords import without_passwords
+from quorate.support.errors import UsageError
+from quorate.support.files import write_whole
+from quorate.support.passwords import without_passwords
+
 from .observer import notify
 
 DEFAULT_TRACE_DIR = Path("quorate-traces")

@@ -7,9 +7,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..traces.itf.document import ItfDocument, read_document
-from ..traces.itf.untyped import as_trace
-from ..traces.trace import TraceError
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.trace import TraceError
+
 from .arguments import code_name
 from .catalog.objects import held
 from .catalog.registry import find

@@ -11,12 +11,12 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Self
 
-from ..support.memory import size
-from ..support.omissions import Omission
-from ..support.results import TestedCode
+from quorate.support.memory import size
+from quorate.support.omissions import Omission
+from quorate.support.results import TestedCode
 
 if TYPE_CHECKING:
-    from ..checkers.specs.explorer.bfs.search import SearchProgress
+    from quorate.checkers.specs.explorer.bfs.search import SearchProgress
 
     Adviser = Callable[[SearchProgress], Iterable[str]]
 

@@ -19,7 +19,7 @@ def ending_programs() -> Iterator[None]:
         yield
     finally:
         if made := _calls.pop():
-            from ..harness.nodes.events import NodeSystem
+            from quorate.harness.nodes.events import NodeSystem
 
             for code in made.values():
                 if isinstance(code, NodeSystem):
@@ -36,7 +36,7 @@ def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
 
 def program_of(command: str | tuple[str, ...], build: tuple[str, ...], folder: str) -> object:
     """The `Program` of a command. Nothing runs yet. Raises UsageError."""
-    from ..harness.programs import Program
+    from quorate.harness.programs import Program
 
     return kept_for_call(
         (command, build, folder), lambda: Program(command, cwd=folder, build=build)

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Literal
 from .observer import Observer, ProgressMeter, figures_line
 
 if TYPE_CHECKING:
-    from ..checkers.specs.explorer.bfs.search import SearchProgress
+    from quorate.checkers.specs.explorer.bfs.search import SearchProgress
+
     from .observer import Adviser
 
 

@@ -8,9 +8,10 @@ import pickle
 import sys
 from typing import Any, BinaryIO
 
-from ..harness.adapter import Adapter, NondeterministicStep, StepRefused
-from ..harness.user_errors import error_line, raised_by_code
-from ..support.errors import UsageError
+from quorate.harness.adapter import Adapter, NondeterministicStep, StepRefused
+from quorate.harness.user_errors import error_line, raised_by_code
+from quorate.support.errors import UsageError
+
 from .catalog.registry import find
 from .catalog.releases.remote import RemoteAdapterError
 

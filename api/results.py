@@ -9,18 +9,20 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self
 
-from ..support.escaping import plain
-from ..support.omissions import doubt_lines, omission_keys
-from ..support.results import CommandResult, Evidence, Status
-from ..traces.trace import Trace
+from quorate.support.escaping import plain
+from quorate.support.omissions import doubt_lines, omission_keys
+from quorate.support.results import CommandResult, Evidence, Status
+from quorate.traces.trace import Trace
+
 from .calls import library_call
 from .figures import Figure, result_html, trace_figure
 from .observer import current_observer
 from .spec_errors import SpecErrorEntry, distinct_errors
 
 if TYPE_CHECKING:
-    from ..language.instance import Instance
-    from ..traces.itf.document import ItfDocument
+    from quorate.language.instance import Instance
+    from quorate.traces.itf.document import ItfDocument
+
     from .catalog.model import Model
     from .running.nodes.verdict import NodeReport
 

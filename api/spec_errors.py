@@ -5,14 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from ..checkers.errors import FailingSpec, SpecProblem
-from ..language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors, UnusableSpec
-from ..support.errors import UsageError
-from ..support.files import from_here
-from ..support.omissions import SourceLine
+from quorate.checkers.errors import FailingSpec, SpecProblem
+from quorate.language.base.diagnostics import (
+    Code,
+    Diagnostic,
+    ImportFailure,
+    SpecErrors,
+    UnusableSpec,
+)
+from quorate.support.errors import UsageError
+from quorate.support.files import from_here
+from quorate.support.omissions import SourceLine
 
 if TYPE_CHECKING:
-    from ..checkers.result import CheckResult, Violation
+    from quorate.checkers.result import CheckResult, Violation
 
 SpecErrorEntry = dict[str, object]
 
@@ -38,7 +44,7 @@ def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
         if isinstance(cause, ImportFailure):
             return (_entry(cause.diagnostic),)
         if isinstance(cause, UnusableSpec):
-            from ..language.syntax.source import SourceCache
+            from quorate.language.syntax.source import SourceCache
 
             span = (
                 None if cause.owner is None else SourceCache().attribute(cause.owner, cause.member)
@@ -64,7 +70,7 @@ def _failure(violation: Violation) -> SpecErrorEntry:
 
 def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:
     """An error of which at most the line is known."""
-    from ..language.base.source_maps import written_in
+    from quorate.language.base.source_maps import written_in
 
     entry: SpecErrorEntry = dict.fromkeys(("code", "message", "help", "file", *_PLACE))
     entry |= {"code": code, "message": message}

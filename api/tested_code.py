@@ -11,18 +11,20 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from ..checkers.code.modules import OURS, imported_by, is_code
-from ..language.base.sources import module_file
-from ..support.files import from_here
-from ..support.omissions import Omission, OmissionKind
-from ..support.results import TestedCode
+from quorate.checkers.code.modules import OURS, imported_by, is_code
+from quorate.language.base.sources import module_file
+from quorate.support.files import from_here
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.results import TestedCode
+
 from .catalog.edits import file_digest
 from .catalog.imports import is_outdated, may_hold_old_data
 from .catalog.loading import source_folders
 from .observer import current_observer
 
 if TYPE_CHECKING:
-    from ..reports.judged import JobResult
+    from quorate.reports.judged import JobResult
+
     from .catalog.model import Model
 
 

@@ -16,20 +16,21 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.model import Model
-from ..api.catalog.registry import from_manifest, manifests
-from ..api.catalog.settings import resolve_settings
-from ..api.running.instances import build
-from ..checkers.errors import InternalDisagreement
-from ..checkers.result import CheckResult, PropertyVerdict, Verdict
-from ..checkers.specs.explorer import explore
-from ..checkers.specs.symbolic.bmc import search
-from ..cli.terminal.status import outcome, quit_with
-from ..language import Instance
-from ..language.tla.module import TlcChecks, write_module
-from ..support.errors import UsageError
-from ..support.results import Status
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.bmc import search
+from quorate.cli.terminal.status import outcome, quit_with
+from quorate.language import Instance
+from quorate.language.tla.module import TlcChecks, write_module
+from quorate.support.errors import UsageError
+from quorate.support.results import Status
+
 from . import tlc
 
 

@@ -13,12 +13,12 @@ import argparse
 import time
 from collections.abc import Sequence
 
-from ..api.catalog.registry import find
-from ..api.running.instances import build
-from ..checkers.code.conformance import ConformanceVerdict, conform
-from ..checkers.code.conformance.moves import edge_coverage
-from ..checkers.code.conformance.planning import ShortestPathTree, least_steps, plan_walks
-from ..checkers.specs.explorer.queries.graph import graph_of
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.conformance.moves import edge_coverage
+from quorate.checkers.code.conformance.planning import ShortestPathTree, least_steps, plan_walks
+from quorate.checkers.specs.explorer.queries.graph import graph_of
 
 TASKS = (
     ("two-phase-commit-system", "two-participants", "two-phase-commit"),

@@ -13,11 +13,12 @@ import argparse
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from ..checkers.result import CheckResult
-from ..language import Instance, instantiate
-from ..models.atomic_commit.two_phase import TwoPhaseCommit
-from ..models.paxos.spec import Paxos
-from ..models.raft.calibration import FaultVariant, RaftCore
+from quorate.checkers.result import CheckResult
+from quorate.language import Instance, instantiate
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
+from quorate.models.paxos.spec import Paxos
+from quorate.models.raft.calibration import FaultVariant, RaftCore
+
 from .measure import StateCounts, explored, prepare
 from .two_phase_commit import KNOWN
 

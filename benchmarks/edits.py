@@ -20,8 +20,9 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from ..support.installation import ROOT
-from ..support.programs import scratch_folder
+from quorate.support.installation import ROOT
+from quorate.support.programs import scratch_folder
+
 from .measure import timed
 
 _RAFT = ROOT / "models/raft/spec.py"

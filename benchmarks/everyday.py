@@ -28,9 +28,10 @@ from pathlib import Path
 from statistics import geometric_mean, median
 from typing import NamedTuple
 
-from ..api.catalog.registry import find
-from ..api.catalog.settings import CheckSettings, resolve_settings
-from ..cli.commands.export import module_of
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import CheckSettings, resolve_settings
+from quorate.cli.commands.export import module_of
+
 from . import tlc
 from .measure import ElapsedTime, StateCounts, timed
 

@@ -19,10 +19,11 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from ..api.catalog.registry import find
-from ..api.catalog.settings import resolve_settings
-from ..cli.commands.export import module_of
-from ..tests.cli.documents import block
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
+from quorate.cli.commands.export import module_of
+from quorate.tests.cli.documents import block
+
 from .measure import ElapsedTime, timed
 from .tlc import counted_by_tlc, tlc_command
 

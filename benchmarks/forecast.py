@@ -15,11 +15,11 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, pairwise
 from statistics import fmean
 
-from ..api.catalog.registry import find, manifests
-from ..api.catalog.settings import resolve_settings
-from ..api.running.instances import build
-from ..checkers.specs.explorer import explore
-from ..checkers.specs.explorer.forecast import total_states
+from quorate.api.catalog.registry import find, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer.forecast import total_states
 
 FITTED = ("atomic_commit", "batch", "counters", "locks", "raft")
 """The folders of the models to which the forecast's margins were fitted."""

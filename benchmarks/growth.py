@@ -14,11 +14,12 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from typing import NamedTuple
 
-from ..api.catalog.registry import find
-from ..api.catalog.settings import CheckSettings, assignments, resolve_settings
-from ..api.running.instances import build
-from ..checkers.result import Verdict
-from ..checkers.specs.explorer import explore
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import CheckSettings, assignments, resolve_settings
+from quorate.api.running.instances import build
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
+
 from .measure import prepare
 from .peers import commit, paxos
 

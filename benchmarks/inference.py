@@ -10,12 +10,12 @@ import dataclasses
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..api.catalog.registry import find
-from ..api.running.instances import build
-from ..checkers.result import Verdict
-from ..checkers.specs.symbolic.infer.clauses import ClauseTemplate
-from ..checkers.specs.symbolic.infer.engine import InferenceResult, infer
-from ..language.instance import Instance
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
+from quorate.checkers.specs.symbolic.infer.engine import InferenceResult, infer
+from quorate.language.instance import Instance
 
 TASKS = (
     ("two-phase-commit", "AC1", ClauseTemplate()),

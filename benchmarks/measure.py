@@ -6,12 +6,12 @@ import os
 from collections.abc import Callable, Sequence
 from typing import NamedTuple, TypeVar
 
-from ..checkers.result import CheckResult, Verdict
-from ..checkers.specs.explorer import explore
-from ..checkers.specs.explorer.compiled import restricted_to
-from ..checkers.specs.explorer.jit.kernel_code import BackgroundKernelBuild
-from ..checkers.specs.explorer.jit.native import compile_instance
-from ..language import Instance
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer.compiled import restricted_to
+from quorate.checkers.specs.explorer.jit.kernel_code import BackgroundKernelBuild
+from quorate.checkers.specs.explorer.jit.native import compile_instance
+from quorate.language import Instance
 
 T = TypeVar("T")
 

@@ -22,13 +22,14 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ..api.catalog.registry import find
-from ..api.catalog.settings import assignments, resolve_settings
-from ..api.running.instances import build
-from ..checkers.specs.explorer import explore
-from ..cli.commands.export import module_of
-from ..language import Instance
-from ..language.tla.module import TlaModule
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import assignments, resolve_settings
+from quorate.api.running.instances import build
+from quorate.checkers.specs.explorer import explore
+from quorate.cli.commands.export import module_of
+from quorate.language import Instance
+from quorate.language.tla.module import TlaModule
+
 from . import tlc
 from .baselines import promela
 from .measure import prepare

@@ -12,12 +12,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from ..api.catalog.registry import manifests
-from ..api.judging.parallel import judge_all
-from ..api.judging.specs import SpecCheckJob, cases_of
-from ..checkers.specs.explorer.jit.cache import cache_directory
-from ..checkers.specs.explorer.jit.kernel_code import load_kernels
-from ..reports.judged import CiVerdict
+from quorate.api.catalog.registry import manifests
+from quorate.api.judging.parallel import judge_all
+from quorate.api.judging.specs import SpecCheckJob, cases_of
+from quorate.checkers.specs.explorer.jit.cache import cache_directory
+from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
+from quorate.reports.judged import CiVerdict
 
 MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")
 

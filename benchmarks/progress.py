@@ -14,16 +14,16 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Annotated
 
-from ..api.catalog.registry import find
-from ..api.running.instances import build
-from ..checkers.specs.explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals
-from ..checkers.specs.explorer.compiled import CompiledCheck
-from ..checkers.specs.explorer.counterexamples import TraceBuilder
-from ..checkers.specs.explorer.jit.codegen import FAST
-from ..checkers.specs.explorer.jit.kernel_code import kernels_of
-from ..checkers.specs.explorer.liveness.verdicts import judge_graph_properties
-from ..invariants.zab import quorum_delivers_all
-from ..language import (
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals
+from quorate.checkers.specs.explorer.compiled import CompiledCheck
+from quorate.checkers.specs.explorer.counterexamples import TraceBuilder
+from quorate.checkers.specs.explorer.jit.codegen import FAST
+from quorate.checkers.specs.explorer.jit.kernel_code import kernels_of
+from quorate.checkers.specs.explorer.liveness.verdicts import judge_graph_properties
+from quorate.invariants.zab import quorum_delivers_all
+from quorate.language import (
     Instance,
     Map,
     Node,
@@ -40,8 +40,9 @@ from ..language import (
     require,
     weak_fairness,
 )
-from ..models.atomic_commit.two_phase import TwoPhaseCommit
-from ..models.zab.spec import Zab
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
+from quorate.models.zab.spec import Zab
+
 from .measure import prepare
 
 _THREE_PHASES = "three-phase-commit-system"

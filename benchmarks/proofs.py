@@ -10,12 +10,12 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from ..api.catalog.model import Model
-from ..api.catalog.registry import from_manifest, manifests
-from ..api.running.instances import build
-from ..checkers.result import CheckResult, Verdict
-from ..checkers.specs.symbolic.prove.engine import prove
-from ..language.instance import Instance
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.running.instances import build
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.checkers.specs.symbolic.prove.engine import prove
+from quorate.language.instance import Instance
 
 
 def proved(model: Model) -> CheckResult:

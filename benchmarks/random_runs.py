@@ -14,12 +14,13 @@ import argparse
 from collections.abc import Sequence
 from statistics import median
 
-from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.model import Model
-from ..api.catalog.registry import find
-from ..checkers.specs.stateful import coverage
-from ..checkers.specs.stateful.search import RandomSearchLimits, search
-from ..support.errors import UsageError
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find
+from quorate.checkers.specs.stateful import coverage
+from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
+from quorate.support.errors import UsageError
+
 from .agreement import instance_of
 
 MODELS = ("raft", "lock-service", "two-phase-commit-system", "paxos-system")

@@ -13,9 +13,9 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..api.catalog.registry import manifests
-from ..checkers.specs.review.result import ClaimStrength, FindingKind
-from ..support import programs
+from quorate.api.catalog.registry import manifests
+from quorate.checkers.specs.review.result import ClaimStrength, FindingKind
+from quorate.support import programs
 
 
 def _told(counts: Counter[str]) -> str:

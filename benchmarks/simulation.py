@@ -23,15 +23,15 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ..api.catalog.registry import find
-from ..api.catalog.settings import resolve_settings
-from ..api.running.instances import build
-from ..api.running.seeds import simulate_in_parallel
-from ..checkers.code.simulation import InvariantMonitor
-from ..harness.adapter import Adapter
-from ..harness.simulation import NO_FAULTS, Faults, simulate
-from ..language.instance import Instance
-from ..support.processes import ProcessPool
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
+from quorate.api.running.seeds import simulate_in_parallel
+from quorate.checkers.code.simulation import InvariantMonitor
+from quorate.harness.adapter import Adapter
+from quorate.harness.simulation import NO_FAULTS, Faults, simulate
+from quorate.language.instance import Instance
+from quorate.support.processes import ProcessPool
 
 CLUSTERS: Sequence[tuple[str, str, dict[str, int], int]] = (
     ("raft", "raft", {"servers": 5, "values": 2, "batch": 15}, 1000),

@@ -12,11 +12,12 @@ import argparse
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from ..api.catalog.registry import find
-from ..api.running.instances import build
-from ..checkers.result import CheckResult
-from ..checkers.specs.explorer import explore
-from ..language.ir.nodes import PropertyKind
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.explorer import explore
+from quorate.language.ir.nodes import PropertyKind
+
 from .growth import MODELS, ScalingBenchmarkCase, sizes
 from .measure import prepare
 

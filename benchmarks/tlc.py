@@ -20,16 +20,17 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from ..api.catalog.model import Model
-from ..api.catalog.registry import find, manifests
-from ..api.catalog.settings import CheckSettings, resolve_settings
-from ..api.running.instances import build
-from ..checkers.result import Verdict
-from ..checkers.specs.explorer import explore
-from ..cli.commands.export import module_of
-from ..language.ir.nodes import PropertyKind
-from ..language.tla.module import TlaModule
-from ..support.errors import UsageError
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find, manifests
+from quorate.api.catalog.settings import CheckSettings, resolve_settings
+from quorate.api.running.instances import build
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
+from quorate.cli.commands.export import module_of
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.tla.module import TlaModule
+from quorate.support.errors import UsageError
+
 from .measure import StateCounts, timed
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"

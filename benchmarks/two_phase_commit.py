@@ -17,10 +17,11 @@ import sys
 from collections.abc import Sequence
 from statistics import mean, median
 
-from ..checkers.specs.explorer import explore
-from ..language import instantiate
-from ..models.atomic_commit.two_phase import TwoPhaseCommit
-from ..support.programs import SupervisedProcess
+from quorate.checkers.specs.explorer import explore
+from quorate.language import instantiate
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
+from quorate.support.programs import SupervisedProcess
+
 from .baselines import yardstick
 from .measure import StateCounts, explored, prepare
 

@@ -14,10 +14,10 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 
-from ..api.catalog.registry import find
-from ..api.running.instances import build
-from ..checkers.code.validation import EventOrder, Verdict, read_log, validate
-from ..tests.implementations.raft.logged import event_log
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.code.validation import EventOrder, Verdict, read_log, validate
+from quorate.tests.implementations.raft.logged import event_log
 
 LENGTHS = (1_000, 3_000, 10_000, 30_000)
 

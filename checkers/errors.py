@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..language.base.diagnostics import SpecErrors
-from ..support.errors import UsageError
-from ..support.omissions import SourceLine
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.support.errors import UsageError
+from quorate.support.omissions import SourceLine
 
 
 class SpecProblem(Exception):

@@ -7,19 +7,20 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
-from ..language.base.diagnostics import CompilerObstacle
-from ..language.declare.processes import ALL_ENDED
-from ..support.earlier_arguments import convert_texts, earlier_arguments
-from ..support.omissions import Omission, OmissionKind, SourceLine, sentences
-from ..support.plurals import counted
-from ..support.results import Status, VerdictEnum
-from ..traces.trace import Trace
+from quorate.language.base.diagnostics import CompilerObstacle
+from quorate.language.declare.processes import ALL_ENDED
+from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
+from quorate.support.plurals import counted
+from quorate.support.results import Status, VerdictEnum
+from quorate.traces.trace import Trace
+
 from .growing_parts import GrowingPart
 
 if TYPE_CHECKING:
-    from ..language.progress import ProgressAssumption
-    from ..language.values.core import State
-    from ..language.values.labels import Trap
+    from quorate.language.progress import ProgressAssumption
+    from quorate.language.values.core import State
+    from quorate.language.values.labels import Trap
 
 
 class Verdict(VerdictEnum):
@@ -290,7 +291,7 @@ def _from_texts(arguments: dict[str, Any]) -> None:
     convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
     convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
     if assumed := dict(arguments.get("progress_assumptions", {})):
-        from ..language.progress import ProgressAssumption  # It brings the IR along.
+        from quorate.language.progress import ProgressAssumption  # It brings the IR along.
 
         for claim in assumed:
             convert_texts(assumed, claim, ProgressAssumption)

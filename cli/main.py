@@ -34,13 +34,14 @@ def main() -> None:
     gc.disable()  # until `commands/table.py` has loaded the command
     limited = True
     try:
-        from ..support.system import free_addresses
+        from quorate.support.system import free_addresses
 
         limited = free_addresses() is not None
         from .generated_code import reusing_dataclass_code
 
         with _native_code(limited=limited), reusing_dataclass_code():
-            from ..language.base.stack import on_large_stack
+            from quorate.language.base.stack import on_large_stack
+
             from .commands.table import run
 
             on_large_stack(run)

@@ -16,16 +16,16 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 import pytest
 
 if TYPE_CHECKING:
-    from ..api.arguments import AdapterLike
-    from ..api.judging.specs import SpecCheckJob
-    from ..checkers.code.conformance import Conformance
-    from ..checkers.code.histories import HistoryResult, Recorder
-    from ..checkers.code.nodes.results import NodeResult
-    from ..checkers.result import CheckResult
-    from ..language.spec import Spec
-    from ..reports.judged import JobResult
-    from ..support.omissions import Omission
-    from ..traces.trace import Setting
+    from quorate.api.arguments import AdapterLike
+    from quorate.api.judging.specs import SpecCheckJob
+    from quorate.checkers.code.conformance import Conformance
+    from quorate.checkers.code.histories import HistoryResult, Recorder
+    from quorate.checkers.code.nodes.results import NodeResult
+    from quorate.checkers.result import CheckResult
+    from quorate.language.spec import Spec
+    from quorate.reports.judged import JobResult
+    from quorate.support.omissions import Omission
+    from quorate.traces.trace import Setting
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -92,8 +92,8 @@ def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
 
 def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
     """The doubts among some omissions, as properties of a report."""
-    from ..support.escaping import plain
-    from ..support.omissions import doubt_lines
+    from quorate.support.escaping import plain
+    from quorate.support.omissions import doubt_lines
 
     return [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
 
@@ -117,7 +117,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Generate a test for each instance selected by a marker."""
     if _CASE not in metafunc.fixturenames:
         return
-    from ..support.errors import UsageError
+    from quorate.support.errors import UsageError
 
     cases: list[SpecCheckJob] = []
     marks = list(metafunc.definition.iter_markers(_MARKER))
@@ -134,8 +134,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[SpecCheckJob]:
     """The instances that a marker's arguments select. Raises UsageError."""
-    from ..api.catalog.manifest import load
-    from ..api.judging.specs import cases_of
+    from quorate.api.catalog.manifest import load
+    from quorate.api.judging.specs import cases_of
 
     return cases_of([load(from_root(config, place)) for place in places], slow=slow)
 
@@ -146,7 +146,8 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
 
     Cached verdicts are reused if their inputs are unchanged.
     """
-    from ..api.running.engines import CheckLimits
+    from quorate.api.running.engines import CheckLimits
+
     from .testing import judged_as_expected
 
     def check(*, time_limit: float | None = None) -> JobResult:
@@ -237,7 +238,8 @@ def replay_corpus(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
     With `fixed=True`, the implementation must reproduce none of the bugs. Returns the number of
     traces.
     """
-    from ..api.catalog.built_in import OF_CORPUS
+    from quorate.api.catalog.built_in import OF_CORPUS
+
     from .testing import replayed
 
     def replay(*paths: str | Path, against: AdapterLike | None = None, fixed: bool = False) -> int:
@@ -260,7 +262,7 @@ def replay_corpus(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
 @pytest.fixture
 def history_recorder() -> Recorder:
     """A new `Recorder`, which wraps a client and records its history."""
-    from ..checkers.code.histories import Recorder
+    from quorate.checkers.code.histories import Recorder
 
     return Recorder()
 
@@ -300,7 +302,7 @@ def _configured(
     config: pytest.Config, spec: type[Spec] | str, cfg: str | Path | None
 ) -> type[Spec] | str:
     """A spec with its configuration, which is in pytest's root folder or beside the module."""
-    from ..api.arguments import model_name
+    from quorate.api.arguments import model_name
 
     if cfg is None:
         return _found(config, spec)
@@ -315,11 +317,12 @@ def from_root(config: pytest.Config, place: str | Path) -> Path:
 
 def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     """Wrap a check so that it fails with its message and no traceback."""
-    from ..checkers.errors import SpecProblem
-    from ..language.base.diagnostics import SpecErrors
-    from ..support.errors import UsageError
-    from ..support.escaping import plain
-    from ..support.limits import LimitReached
+    from quorate.checkers.errors import SpecProblem
+    from quorate.language.base.diagnostics import SpecErrors
+    from quorate.support.errors import UsageError
+    from quorate.support.escaping import plain
+    from quorate.support.limits import LimitReached
+
     from .testing import UnexpectedResult
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:

@@ -9,33 +9,33 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .. import api
-from ..api.arguments import AdapterLike
-from ..api.calls import library_call
-from ..api.catalog.named_code import replay_command
-from ..api.judging.implementations import TypedJobResult
-from ..api.judging.specs import SpecCheckJob, judge
-from ..api.running.campaign_verdict import cause_in, decisive, differs, further_details
-from ..api.running.engines import CheckLimits
-from ..api.running.results import CheckReport
-from ..checkers.code.conformance import Conformance
-from ..checkers.result import CheckResult, Verdict, Violation
-from ..checkers.specs.growth import growth_note
-from ..language.spec import Spec
-from ..reports.findings import findings
-from ..reports.judged import JobResult
-from ..support.errors import UsageError
-from ..support.escaping import plain
-from ..support.omissions import Omission, OmissionKind, sentences, within
-from ..support.results import Status
-from ..traces.claims.explanation import explain_violation
-from ..traces.display.render import diagram_text
-from ..traces.trace import Setting
+from quorate import api
+from quorate.api.arguments import AdapterLike
+from quorate.api.calls import library_call
+from quorate.api.catalog.named_code import replay_command
+from quorate.api.judging.implementations import TypedJobResult
+from quorate.api.judging.specs import SpecCheckJob, judge
+from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
+from quorate.api.running.engines import CheckLimits
+from quorate.api.running.results import CheckReport
+from quorate.checkers.code.conformance import Conformance
+from quorate.checkers.result import CheckResult, Verdict, Violation
+from quorate.checkers.specs.growth import growth_note
+from quorate.language.spec import Spec
+from quorate.reports.findings import findings
+from quorate.reports.judged import JobResult
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.omissions import Omission, OmissionKind, sentences, within
+from quorate.support.results import Status
+from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.display.render import diagram_text
+from quorate.traces.trace import Setting
 
 if TYPE_CHECKING:
-    from ..checkers.code.histories import HistoryResult
-    from ..checkers.code.nodes.results import NodeResult
-    from ..reports.summaries import NodeSummary
+    from quorate.checkers.code.histories import HistoryResult
+    from quorate.checkers.code.nodes.results import NodeResult
+    from quorate.reports.summaries import NodeSummary
 
 
 E = TypeVar("E")
@@ -271,9 +271,9 @@ def linearized(
     doubted: Doubted = lambda _: None,
 ) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
-    from ..checkers.code.histories import Recorder
-    from ..checkers.code.histories.check import model_of
-    from ..reports.histories import drawing, render
+    from quorate.checkers.code.histories import Recorder
+    from quorate.checkers.code.histories.check import model_of
+    from quorate.reports.histories import drawing, render
 
     if isinstance(model, type) and options.keys().isdisjoint(
         {"instance", "parameters", "flaws", "unlogged"}

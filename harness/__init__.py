@@ -3,10 +3,11 @@
 import importlib
 from typing import TYPE_CHECKING, Any
 
-from .. import moved  # noqa: F401 - keeps old import paths working
-from ..traces import Label, Setting
-from ..traces.partial_states import IGNORE, Named, any_of
-from ..traces.plain_values import plain
+from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.traces import Label, Setting
+from quorate.traces.partial_states import IGNORE, Named, any_of
+from quorate.traces.plain_values import plain
+
 from .adapter import Adapter, Control, NondeterministicStep, Session, StepRefused
 from .log_map import LogMap
 

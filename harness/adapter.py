@@ -20,11 +20,11 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Protocol, runtime_checkable
 
-from ..language.ir.nodes import Kind
-from ..language.values.core import Value
-from ..language.values.labels import Label
-from ..traces.partial_states import Named
-from ..traces.trace import Setting
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
 
 
 class Control(Enum):

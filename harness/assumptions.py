@@ -6,7 +6,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from ..language.base.kinds import Kind
+from quorate.language.base.kinds import Kind
+
 from .adapter import TrustingAdapter
 
 

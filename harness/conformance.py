@@ -7,10 +7,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache, partial
 
-from ..language.ir.nodes import SpecIR
-from ..language.semantics import Semantics
-from ..language.values.labels import Label, Trap
-from ..traces.trace import Outcome, Setting, Trace, TraceMeta
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.semantics import Semantics
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta
+
 from .adapter import AnyAdapter
 from .lockstep.external import semantics_for
 from .lockstep.torn_steps import steps_from

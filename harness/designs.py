@@ -11,14 +11,14 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from ..language.declare.processes import move_of
-from ..language.semantics import ObservableSemantics, Semantics
-from ..language.values.core import State
-from ..language.values.labels import Label, Trap
-from ..traces.differences import state_differences
-from ..traces.formatting import step_text
-from ..traces.partial_states import Named
-from ..traces.trace import Trace
+from quorate.language.declare.processes import move_of
+from quorate.language.semantics import ObservableSemantics, Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Trace
 
 _MOST_STATES = 1_000  # that are searched for a step in which two designs differ
 _MOST_MOVES = 10  # that a process goes on for, in `with_process_run_on`

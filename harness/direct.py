@@ -6,10 +6,11 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..language.values.labels import Label
-from ..support.annotations import signature_of
-from ..traces.partial_states import Named
-from ..traces.trace import Setting
+from quorate.language.values.labels import Label
+from quorate.support.annotations import signature_of
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
+
 from .adapter import Control, StepRefused
 
 

@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING
 
-from ..language.values.labels import Label
-from ..traces.differences import FieldDiff
-from ..traces.partial_states import Named
+from quorate.language.values.labels import Label
+from quorate.traces.differences import FieldDiff
+from quorate.traces.partial_states import Named
 
 if TYPE_CHECKING:  # Every command loads this module, and few need the rules.
     from .lockstep.derived import ShownStep

@@ -14,19 +14,20 @@ from functools import partial
 from itertools import combinations, islice
 from typing import TypeVar
 
-from ..language.instance import Instance
-from ..language.ir.nodes import Kind
-from ..language.retries import with_capacity
-from ..language.semantics import Semantics
-from ..language.values.core import State
-from ..language.values.labels import Label, Transition, Trap
-from ..support.omissions import OmissionKind, sentences
-from ..traces.claims.continuation import can_continue, escape_path
-from ..traces.claims.verification import variables_read, verify_claim
-from ..traces.differences import state_differences
-from ..traces.formatting import step_text
-from ..traces.partial_states import Named
-from ..traces.trace import OF_RUNS, Outcome, Trace
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import with_capacity
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.support.omissions import OmissionKind, sentences
+from quorate.traces.claims.continuation import can_continue, escape_path
+from quorate.traces.claims.verification import variables_read, verify_claim
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import OF_RUNS, Outcome, Trace
+
 from .adapter import AnyAdapter, Control, is_trusted, loses_power
 from .designs import (
     Alternative,

@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ..language.values.labels import Label
-from ..traces.partial_states import IGNORE, Named
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import IGNORE, Named
 
 
 @dataclass(frozen=True)

@@ -9,10 +9,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from functools import partial
 
-from ..support.omissions import OmissionKind
-from ..support.results import Status, VerdictEnum
-from ..traces.formatting import step_text
-from ..traces.trace import Outcome, TraceMeta
+from quorate.support.omissions import OmissionKind
+from quorate.support.results import Status, VerdictEnum
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Outcome, TraceMeta
+
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
 from .replay import ReplayResult
 

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..support.omissions import OmissionKind, omit
-from ..traces.trace import Setting
+from quorate.support.omissions import OmissionKind, omit
+from quorate.traces.trace import Setting
 
 Line = dict[str, Any]
 """A line of a log: a JSON object."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..language.ir.nodes import Kind
-from ..language.values.core import Value
-from ..language.values.labels import Label
-from ..traces.partial_states import Named
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import Named
 
 
 @dataclass(frozen=True)

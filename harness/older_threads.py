@@ -6,7 +6,8 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from ..support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from .user_errors import error_line
 
 _tests: list[tuple[list[threading.Thread], Callable[[Omission], None]]] = []

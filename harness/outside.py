@@ -12,8 +12,9 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import Enum
 
-from ..support.omissions import BaseKind, Omission, OmissionKind
-from ..support.stalls import Stack, WorkerStalled, hearing_of_stalls
+from quorate.support.omissions import BaseKind, Omission, OmissionKind
+from quorate.support.stalls import Stack, WorkerStalled, hearing_of_stalls
+
 from .user_errors import is_own, is_quorates, place
 
 _SLOTS = 256  # the number of notes

@@ -11,18 +11,19 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from typing import TypeVar
 
-from ..language.base.kinds import Kind
-from ..language.guards import Guard
-from ..language.instance import Instance
-from ..language.observable import observable, unguarded
-from ..language.retries import with_capacity
-from ..language.semantics import Semantics
-from ..language.values.core import State
-from ..language.values.labels import Label, Trap
-from ..traces.differences import hides_anything, parts_of
-from ..traces.formatting import is_record, step_text
-from ..traces.partial_states import IGNORE, Named
-from ..traces.trace import Outcome, Trace, TraceMeta
+from quorate.language.base.kinds import Kind
+from quorate.language.guards import Guard
+from quorate.language.instance import Instance
+from quorate.language.observable import observable, unguarded
+from quorate.language.retries import with_capacity
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.differences import hides_anything, parts_of
+from quorate.traces.formatting import is_record, step_text
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Outcome, Trace, TraceMeta
+
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
 from .designs import compare, extended, is_cut, state_like

@@ -13,24 +13,25 @@ from dataclasses import dataclass, field
 from dataclasses import replace as changed
 from functools import partial
 
-from ..language.instance import Instance
-from ..language.ir.nodes import SpecIR
-from ..language.outline import semantics_of
-from ..language.reference import ReferenceSemantics
-from ..language.semantics import Semantics
-from ..language.values.core import State
-from ..language.values.labels import Label, Transition, Trap
-from ..language.values.universe import Universe
-from ..support.omissions import Omission, OmissionKind, sentences
-from ..traces.claims.disabled import DisabledReason, why_not
-from ..traces.claims.lassos import LassoCycle
-from ..traces.claims.lifted import LiftedTrace
-from ..traces.claims.verification import variables_read, verify_claim
-from ..traces.differences import FieldDiff, state_differences, unified
-from ..traces.formatting import step_text
-from ..traces.partial_states import IGNORE, Named
-from ..traces.statements import StatementRow
-from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.outline import semantics_of
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.language.values.universe import Universe
+from quorate.support.omissions import Omission, OmissionKind, sentences
+from quorate.traces.claims.disabled import DisabledReason, why_not
+from quorate.traces.claims.lassos import LassoCycle
+from quorate.traces.claims.lifted import LiftedTrace
+from quorate.traces.claims.verification import variables_read, verify_claim
+from quorate.traces.differences import FieldDiff, state_differences, unified
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import OF_RUNS, Outcome, Trace, TraceError
+
 from . import outside
 from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting

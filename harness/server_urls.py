@@ -8,8 +8,9 @@ import sys
 from collections.abc import Callable, Hashable
 from pathlib import Path
 
-from ..support.errors import UsageError
-from ..support.stalls import excused
+from quorate.support.errors import UsageError
+from quorate.support.stalls import excused
+
 from .event_loop.scheduler import here, unscheduled
 from .servers import leases
 from .servers.setup import postgres, redis

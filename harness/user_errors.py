@@ -13,9 +13,10 @@ from pathlib import Path
 from types import FrameType, FunctionType, ModuleType
 from typing import Any
 
-from ..language import Spec
-from ..language.base.sources import is_generated
-from ..support.passwords import error_without_passwords
+from quorate.language import Spec
+from quorate.language.base.sources import is_generated
+from quorate.support.passwords import error_without_passwords
+
 from .adapter import AnyAdapter, Control
 
 _OURS = Path(__file__).parents[1]

@@ -14,18 +14,19 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
 
-from ..language.instance import Instance
-from ..language.observable import observable
-from ..language.retries import with_capacity
-from ..language.semantics import ObservableSemantics
-from ..language.values.core import State, Value
-from ..language.values.labels import Label, Trap
-from ..support.omissions import Omission, OmissionKind
-from ..traces.claims.verification import variables_read
-from ..traces.differences import FieldDiff, state_differences
-from ..traces.formatting import show, step_text
-from ..traces.partial_states import Named
-from ..traces.trace import Outcome, Trace
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.language.retries import with_capacity
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.claims.verification import variables_read
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome, Trace
+
 from .adapter import AnyAdapter
 from .coroutines import strict_awaiting
 from .designs import is_cut, state_like

@@ -1,3 +1,3 @@
 """Protocol implementations: sans-IO cores, each with its known mistakes and its adapter."""
 
-from .. import moved  # noqa: F401 - keeps old import paths working
+from quorate import moved  # noqa: F401 - keeps old import paths working

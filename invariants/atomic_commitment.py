@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import (
+from quorate.language import (
     Map,
     Node,
     Set,
@@ -25,10 +25,10 @@ from ..language import (
     step_property,
     witness,
 )
-from ..models.atomic_commit import three_phase_sites as quorum
-from ..models.atomic_commit import three_phase_system as three
-from ..models.atomic_commit import two_phase_forwarding as forwarding
-from ..models.atomic_commit import two_phase_system as two
+from quorate.models.atomic_commit import three_phase_sites as quorum
+from quorate.models.atomic_commit import three_phase_system as three
+from quorate.models.atomic_commit import two_phase_forwarding as forwarding
+from quorate.models.atomic_commit import two_phase_system as two
 
 
 class AtomicCommitment(Protocol):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import eventually, invariant, named, step_property
+from quorate.language import eventually, invariant, named, step_property
 
 if TYPE_CHECKING:
-    from ..models.batch.restart import RestartingBatch
-    from ..models.batch.spark_jobs import SparkJobs
-    from ..models.batch.spec import Batch
+    from quorate.models.batch.restart import RestartingBatch
+    from quorate.models.batch.spark_jobs import SparkJobs
+    from quorate.models.batch.spec import Batch
 
 
 # Batch

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..language import invariant, leads_to, named, step_property, step_witness, witness
-from ..models.locks.chubby import Chubby, Phase
-from ..models.locks.service import LockClient, Release, Write
+from quorate.language import invariant, leads_to, named, step_property, step_witness, witness
+from quorate.models.locks.chubby import Chubby, Phase
+from quorate.models.locks.service import LockClient, Release, Write
 
 
 @named("MutualExclusion")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import (
+from quorate.language import (
     always_possible,
     eventually,
     eventually_always,
@@ -13,13 +13,13 @@ from ..language import (
     is_quorum,
     named,
 )
-from ..models.atomic_commit.three_phase_sites import State
+from quorate.models.atomic_commit.three_phase_sites import State
 
 if TYPE_CHECKING:
-    from ..models.atomic_commit.three_phase_progress import ThreePhaseCommitProgress
-    from ..models.atomic_commit.three_phase_quorum import QuorumThreePhaseCommit
-    from ..models.atomic_commit.two_phase_progress import TwoPhaseCommitProgress
-    from ..models.atomic_commit.two_phase_ranked import RankedTwoPhaseCommit
+    from quorate.models.atomic_commit.three_phase_progress import ThreePhaseCommitProgress
+    from quorate.models.atomic_commit.three_phase_quorum import QuorumThreePhaseCommit
+    from quorate.models.atomic_commit.two_phase_progress import TwoPhaseCommitProgress
+    from quorate.models.atomic_commit.two_phase_ranked import RankedTwoPhaseCommit
 
 
 # TwoPhaseCommitProgress

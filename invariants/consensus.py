@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Node, Set, always_possible, invariant, named, step_property, witness
-from ..models.paxos.consensus import ProposedValue
+from quorate.language import Node, Set, always_possible, invariant, named, step_property, witness
+from quorate.models.paxos.consensus import ProposedValue
 
 
 class ConsensusSpec(Protocol):

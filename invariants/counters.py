@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import Node, eventually_always, invariant, leads_to, step_property
+from quorate.language import Node, eventually_always, invariant, leads_to, step_property
 
 if TYPE_CHECKING:
-    from ..models.counters.gossip import GossipCounter
-    from ..models.counters.shared import SharedCounter
+    from quorate.models.counters.gossip import GossipCounter
+    from quorate.models.counters.shared import SharedCounter
 
 
 # SharedCounter

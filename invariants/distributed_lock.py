@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import (
+from quorate.language import (
     Map,
     Node,
     Nodes,
@@ -19,7 +19,7 @@ from ..language import (
     step_property,
     witness,
 )
-from ..models.locks.distributed import Locked, Message, Transfer
+from quorate.models.locks.distributed import Locked, Message, Transfer
 
 
 class LockHandoverSpec(Protocol):

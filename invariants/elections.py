@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import eventually, eventually_always, invariant, is_quorum, named, recovers
+from quorate.language import eventually, eventually_always, invariant, is_quorum, named, recovers
 
 if TYPE_CHECKING:
-    from ..models.leader_election.bully import Bully
-    from ..models.leader_election.chang_roberts import ChangRoberts
-    from ..models.leader_election.ring_progress import RingProgress
-    from ..models.zab.election import Election
+    from quorate.models.leader_election.bully import Bully
+    from quorate.models.leader_election.chang_roberts import ChangRoberts
+    from quorate.models.leader_election.ring_progress import RingProgress
+    from quorate.models.zab.election import Election
 
 
 # Bully

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import eventually_always, invariant, step_property
-from ..models.gfs import messages as m
+from quorate.language import eventually_always, invariant, step_property
+from quorate.models.gfs import messages as m
 
 if TYPE_CHECKING:
-    from ..models.gfs.spec import Gfs
-    from ..models.gfs.upkeep import Upkeep
+    from quorate.models.gfs.spec import Gfs
+    from quorate.models.gfs.upkeep import Upkeep
 
 
 # Gfs

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, OrderedNodes, Set, always_possible, invariant, named, witness
-from ..models.leader_election.ring import Message, RingProcess
+from quorate.language import Map, OrderedNodes, Set, always_possible, invariant, named, witness
+from quorate.models.leader_election.ring import Message, RingProcess
 
 
 class Ring(Protocol):

@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import invariant, named
+from quorate.language import invariant, named
 
 
 class ReadResult(Protocol):

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, Nodes, Set, invariant, named, step_property, witness
-from ..models.locks.service import Lease, LockClient, Message, Release, Write
+from quorate.language import Map, Nodes, Set, invariant, named, step_property, witness
+from quorate.models.locks.service import Lease, LockClient, Message, Release, Write
 
 
 class FencedLockSpec(Protocol):

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..language import always_possible, derives, for_nodes, invariant, recovers, step_property
-from ..models.paxos.multi import Accept, Accepted, MultiPaxos
+from quorate.language import always_possible, derives, for_nodes, invariant, recovers, step_property
+from quorate.models.paxos.multi import Accept, Accepted, MultiPaxos
 
 
 @invariant

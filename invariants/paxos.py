@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Protocol, cast
 
-from ..language import (
+from quorate.language import (
     Set,
     derives,
     for_nodes,
@@ -22,9 +22,9 @@ from ..language import (
     step_property,
     witness,
 )
-from ..models.paxos.consensus import ProposedValue
-from ..models.paxos.system import PaxosSystem
-from ..models.paxos.voting import Acceptor, Vote
+from quorate.models.paxos.consensus import ProposedValue
+from quorate.models.paxos.system import PaxosSystem
+from quorate.models.paxos.voting import Acceptor, Vote
 
 
 class VotingSpec(Protocol):

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import always_eventually, eventually, eventually_always, leads_to
-from ..models.locks.service import LockClient
+from quorate.language import always_eventually, eventually, eventually_always, leads_to
+from quorate.models.locks.service import LockClient
 
 if TYPE_CHECKING:
-    from ..models.locks.distributed_progress import DistributedLockProgress
-    from ..models.locks.service_progress import LockServiceProgress
-    from ..models.paxos.progress import PaxosProgress
-    from ..models.raft.progress import RaftProgress
+    from quorate.models.locks.distributed_progress import DistributedLockProgress
+    from quorate.models.locks.service_progress import LockServiceProgress
+    from quorate.models.paxos.progress import PaxosProgress
+    from quorate.models.raft.progress import RaftProgress
 
 
 # PaxosProgress

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol, cast
 
-from ..language import (
+from quorate.language import (
     CannotJudge,
     Map,
     Node,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import (
+from quorate.language import (
     Map,
     Node,
     Nodes,
@@ -21,8 +21,8 @@ from ..language import (
     recovers,
     witness,
 )
-from ..models.raft.election import Leader, Vote
-from ..models.raft.spec import Role
+from quorate.models.raft.election import Leader, Vote
+from quorate.models.raft.spec import Role
 
 
 class ElectionSpec(Protocol):

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Protocol
 
-from ..language import Map, Node, always_possible, derives, for_nodes, invariant, recovers
-from ..models.raft.membership import Configuration, MembershipMode
-from ..models.raft.spec import ClientCommand
+from quorate.language import Map, Node, always_possible, derives, for_nodes, invariant, recovers
+from quorate.models.raft.membership import Configuration, MembershipMode
+from quorate.models.raft.spec import ClientCommand
 
 if TYPE_CHECKING:
-    from ..models.raft.membership import RaftMembership
-    from ..models.raft.sessions import RaftSessions
-    from ..models.raft.snapshots import RaftSnapshots
+    from quorate.models.raft.membership import RaftMembership
+    from quorate.models.raft.sessions import RaftSessions
+    from quorate.models.raft.snapshots import RaftSnapshots
 
 
 # RaftMembership

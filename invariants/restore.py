@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import invariant
+from quorate.language import invariant
 
 if TYPE_CHECKING:
-    from ..models.restore.spec import RestoredNode
+    from quorate.models.restore.spec import RestoredNode
 
 
 @invariant

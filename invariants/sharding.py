@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..language import always_eventually, eventually_always, invariant, leads_to, named
-from ..models.environment.rings import is_between
-from ..models.sharding.chord import Id
+from quorate.language import always_eventually, eventually_always, invariant, leads_to, named
+from quorate.models.environment.rings import is_between
+from quorate.models.sharding.chord import Id
 
 if TYPE_CHECKING:
-    from ..models.sharding.chord import Chord
-    from ..models.sharding.chord_system import ChordSystem
-    from ..models.sharding.spec import Sharding
-    from ..models.sharding.store import ShardedStore
+    from quorate.models.sharding.chord import Chord
+    from quorate.models.sharding.chord_system import ChordSystem
+    from quorate.models.sharding.spec import Sharding
+    from quorate.models.sharding.store import ShardedStore
 
 
 # Sharding

@@ -7,9 +7,9 @@ other.
 
 from __future__ import annotations
 
-from ..language import invariant, named
-from ..models.atomic_commit.transaction import RmState
-from ..models.atomic_commit.two_phase import Abort, Commit, Prepared, TmState, TwoPhaseCommit
+from quorate.language import invariant, named
+from quorate.models.atomic_commit.transaction import RmState
+from quorate.models.atomic_commit.two_phase import Abort, Commit, Prepared, TmState, TwoPhaseCommit
 
 
 @named("commit-is-the-decision")

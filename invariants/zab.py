@@ -7,7 +7,7 @@ progress and witnesses follow.
 
 from __future__ import annotations
 
-from ..language import (
+from quorate.language import (
     Node,
     Seq,
     derives,
@@ -20,8 +20,8 @@ from ..language import (
     step_witness,
     witness,
 )
-from ..models.zab.messages import History, Primary, Transaction
-from ..models.zab.spec import Phase, Zab
+from quorate.models.zab.messages import History, Primary, Transaction
+from quorate.models.zab.spec import Phase, Zab
 
 
 def _is_prefix(short: History, long: History) -> bool:

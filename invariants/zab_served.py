@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..language import invariant, witness
-from ..models.zab.served import ZabServed
+from quorate.language import invariant, witness
+from quorate.models.zab.served import ZabServed
 
 
 @invariant

@@ -2,8 +2,9 @@
 
 from typing import TYPE_CHECKING
 
-from .. import moved  # noqa: F401 - keeps old import paths working
-from ..support.errors import UsageError
+from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.support.errors import UsageError
+
 from .base.diagnostics import SpecErrors
 from .declare.code_rules import derives, for_nodes, recovers
 from .declare.declarations import (

@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from ..support.escaping import plain
-from ..support.files import from_here
+from quorate.support.escaping import plain
+from quorate.support.files import from_here
+
 from .base.diagnostics import Code, Diagnostic, DiagnosticSink, SpecErrors
 from .base.kinds import SourceSpan
 from .declare.declarations import property_mark

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import NamedTuple, Protocol
 
-from ..support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from .machine import Machine
 from .semantics import ObservableSemantics
 from .values.core import State

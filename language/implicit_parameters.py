@@ -15,7 +15,8 @@ from functools import lru_cache
 from types import ModuleType
 from typing import Any
 
-from ..support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .base.caches import depends_on_globals
 from .base.diagnostics import read_source, syntax_tree
 from .base.sources import class_file, source_files

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from ..support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .base.caches import forget_globals
 from .base.diagnostics import Code, DiagnosticSink, SpecErrors
 from .base.sources import in_notebook

@@ -11,7 +11,8 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
-from ..support.omissions import Omission, SourceLine
+from quorate.support.omissions import Omission, SourceLine
+
 from .base.kinds import Kind, PropertyKind
 from .values.core import State, Value
 from .values.labels import Label, Trap

@@ -18,9 +18,10 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
-from ..support.annotations import annotations_of
-from ..support.files import lines_of
-from ..support.suggestions import suggestion
+from quorate.support.annotations import annotations_of
+from quorate.support.files import lines_of
+from quorate.support.suggestions import suggestion
+
 from .base.caches import depends_on_globals
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
 from .base.kinds import SourceSpan

@@ -12,8 +12,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ..support.escaping import plain
-from ..support.files import from_here
+from quorate.support.escaping import plain
+from quorate.support.files import from_here
+
 from .base.diagnostics import Code, CompilerObstacle, Diagnostic, DiagnosticSink
 from .base.kinds import SourceSpan
 from .base.stack import on_large_stack

@@ -7,7 +7,8 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
 
-from ..support.files import from_here
+from quorate.support.files import from_here
+
 from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, SpecIR
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted

@@ -12,7 +12,8 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ..support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .base.kinds import Kind, TrapKind
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import IREvaluator

@@ -8,7 +8,8 @@ from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
-from ..support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .base.diagnostics import Code, SpecErrors
 from .ir.capacity import CapacityLimitReached, OutOfCapacity
 

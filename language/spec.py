@@ -6,7 +6,8 @@ import inspect
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, cast
 
-from ..support.annotations import annotations_of, signature_of
+from quorate.support.annotations import annotations_of, signature_of
+
 from .base.sources import note_class_file
 from .declare.computed import defer
 from .declare.declarations import start

@@ -8,8 +8,9 @@ import secrets
 from collections.abc import Iterator, Sequence
 from typing import IO
 
-from ..support.escaping import plain
-from ..support.omissions import SourceLine, doubt_text
+from quorate.support.escaping import plain
+from quorate.support.omissions import SourceLine, doubt_text
+
 from .changes import promise_sentences
 from .contents import ChangeReview
 from .doubts import placed_doubts, unneeded_lines

@@ -6,9 +6,9 @@ import math
 from collections.abc import Iterator
 from html import escape
 
-from ..checkers.code.histories.isolation.anomalies import AnomalyCycle
-from ..checkers.code.histories.isolation.result import IsolationResult
-from ..support.escaping import plain
+from quorate.checkers.code.histories.isolation.anomalies import AnomalyCycle
+from quorate.checkers.code.histories.isolation.result import IsolationResult
+from quorate.support.escaping import plain
 
 _NODE, _MARGIN = 19, 62
 _BEND = 0.55

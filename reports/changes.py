@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from ..support.plurals import counted
+from quorate.support.plurals import counted
+
 from .contents import (
     ChangeReview,
     OldClaimResult,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from markupsafe import Markup, escape
 
-from ..support.plurals import counted
+from quorate.support.plurals import counted
 
 WIDTH = 430
 _HEIGHT, _BASE, _TOP = 150, 130, 16

@@ -7,14 +7,15 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property
 
-from ..checkers.code.conformance.tested_guards import TestedGuard
-from ..checkers.result import Verdict
-from ..checkers.specs.review.result import ReviewResult
-from ..support.omissions import Omission, OmissionKind, sentences, within
-from ..support.results import Status
-from ..traces.itf.document import ItfDocument
-from ..traces.itf.untyped import as_trace
-from ..traces.trace import Trace
+from quorate.checkers.code.conformance.tested_guards import TestedGuard
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.review.result import ReviewResult
+from quorate.support.omissions import Omission, OmissionKind, sentences, within
+from quorate.support.results import Status
+from quorate.traces.itf.document import ItfDocument
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.trace import Trace
+
 from .counterexample import CounterexampleView
 from .doubts import omissions_of
 from .implementations import ImplementationResults

@@ -6,27 +6,34 @@ import builtins
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ..harness.judgement import ReplayVerdict, has_mistake
-from ..harness.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ..language.instance import Instance
-from ..language.ir.nodes import SpecIR
-from ..language.semantics import Semantics
-from ..language.values.core import FrozenBag, Node, Value
-from ..language.values.frozen_dicts import OrderedItems
-from ..language.values.labels import Label
-from ..language.values.tla import TlaRecord, TlaValue
-from ..language.values.universe import Universe
-from ..traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
-from ..traces.claims.properties import PropertyOnTrace, property_values
-from ..traces.differences import FieldDiff
-from ..traces.display.contrasts import marked_first
-from ..traces.display.edits import edits
-from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
-from ..traces.display.glossary import ANY_STEP
-from ..traces.display.statements import statement_lines
-from ..traces.formatting import move_text, place_text, show, sorted_values, step_text
-from ..traces.partial_states import Named
-from ..traces.trace import Outcome, Trace
+from quorate.harness.judgement import ReplayVerdict, has_mistake
+from quorate.harness.replay import IMPLEMENTATION, PARTED, ReplayResult
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import FrozenBag, Node, Value
+from quorate.language.values.frozen_dicts import OrderedItems
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaRecord, TlaValue
+from quorate.language.values.universe import Universe
+from quorate.traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
+from quorate.traces.claims.properties import PropertyOnTrace, property_values
+from quorate.traces.differences import FieldDiff
+from quorate.traces.display.contrasts import marked_first
+from quorate.traces.display.edits import edits
+from quorate.traces.display.events import (
+    SYSTEM,
+    DiagramEvent,
+    events_of,
+    lanes,
+    message_text,
+    sent_in,
+)
+from quorate.traces.display.glossary import ANY_STEP
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.formatting import move_text, place_text, show, sorted_values, step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome, Trace
 
 TRUE = "+"
 FALSE = "-"

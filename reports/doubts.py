@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from ..support.omissions import Omission, OmissionKind, gravest_first, merged
-from ..support.omissions.acceptances import AcceptedDoubt
-from ..support.plurals import counted
+from quorate.support.omissions import Omission, OmissionKind, gravest_first, merged
+from quorate.support.omissions.acceptances import AcceptedDoubt
+from quorate.support.plurals import counted
+
 from .judged import JobResult
 from .repository import shown
 from .summaries import CheckSummary

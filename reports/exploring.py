@@ -8,14 +8,15 @@ from collections.abc import Callable
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from ..checkers.specs.stepping.guards import disabled_steps
-from ..checkers.specs.stepping.navigator import NamedPath, StateNavigator
-from ..language.declare.processes import ALL_ENDED
-from ..language.values.labels import Trap
-from ..support.files import from_here
-from ..traces.differences import FieldDiff
-from ..traces.formatting import readable, show_briefly
-from ..traces.trace import Trace
+from quorate.checkers.specs.stepping.guards import disabled_steps
+from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator
+from quorate.language.declare.processes import ALL_ENDED
+from quorate.language.values.labels import Trap
+from quorate.support.files import from_here
+from quorate.traces.differences import FieldDiff
+from quorate.traces.formatting import readable, show_briefly
+from quorate.traces.trace import Trace
+
 from .contents import SpecGlossary
 from .counterexample import changes_of, counterexample
 from .graph import picture

@@ -6,12 +6,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ..checkers.result import Verdict
-from ..checkers.specs.growth import growth_note
-from ..support.omissions import SourceLine
-from ..support.plurals import counted
-from ..traces.itf.document import ItfDocument, read_document
-from ..traces.trace import AT_THE_END, Trace, TraceError
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.growth import growth_note
+from quorate.support.omissions import SourceLine
+from quorate.support.plurals import counted
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.trace import AT_THE_END, Trace, TraceError
+
 from .doubts import manifest_of, missing_acceptances, stopping_reason
 from .judged import CiVerdict, JobResult
 

@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
 
-from ..checkers.specs.stepping.navigator import NamedPath, StateNavigator
-from ..language.values.core import State
+from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator
+from quorate.language.values.core import State
 
 WIDTH = 720
 NEAR = 36

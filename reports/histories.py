@@ -9,12 +9,13 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from ..checkers.code.histories import HistoryResult
-from ..checkers.code.histories.differences import OperationLabels, client_name
-from ..checkers.code.histories.history import NEVER, Operation
-from ..checkers.code.histories.isolation.result import IsolationResult
-from ..support.escaping import plain
-from ..support.omissions import Omission, doubt_lines
+from quorate.checkers.code.histories import HistoryResult
+from quorate.checkers.code.histories.differences import OperationLabels, client_name
+from quorate.checkers.code.histories.history import NEVER, Operation
+from quorate.checkers.code.histories.isolation.result import IsolationResult
+from quorate.support.escaping import plain
+from quorate.support.omissions import Omission, doubt_lines
+
 from .anomalies import anomalies_html
 
 MOST_OPERATIONS = 200_000

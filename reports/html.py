@@ -13,10 +13,11 @@ from types import SimpleNamespace
 from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
-from ..support.omissions import doubt_lines
-from ..support.plurals import counted
-from ..traces.claims.explanation import Explanation
-from ..traces.differences import FieldDiff
+from quorate.support.omissions import doubt_lines
+from quorate.support.plurals import counted
+from quorate.traces.claims.explanation import Explanation
+from quorate.traces.differences import FieldDiff
+
 from .changes import promise_sentences, review_headline
 from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states

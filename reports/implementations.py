@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..harness.judgement import CodeGrade
-from ..support.omissions import bug_phrase
+from quorate.harness.judgement import CodeGrade
+from quorate.support.omissions import bug_phrase
+
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary, ReplayPair
 

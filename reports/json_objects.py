@@ -7,7 +7,8 @@ from dataclasses import asdict, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
-from ..support.omissions import omission_keys, sentences
+from quorate.support.omissions import omission_keys, sentences
+
 from .summaries import (
     CheckSummary,
     ConformanceSummary,

@@ -6,15 +6,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
-from ..harness.judgement import ReplayVerdict
-from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
-from ..support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
-from ..support.results import Status, TestedCode, VerdictEnum
-from ..traces.itf.document import ItfDocument
-from ..traces.itf.untyped import as_trace
-from ..traces.statements import StatementRow
-from ..traces.trace import Trace
+from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises
+from quorate.harness.judgement import ReplayVerdict
+from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
+from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
+from quorate.support.results import Status, TestedCode, VerdictEnum
+from quorate.traces.itf.document import ItfDocument
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Trace
+
 from .json_objects import Json, check_json, conformance_json, nodes_json, replay_pair_json
 from .summaries import (
     CheckSummary,

@@ -6,8 +6,9 @@ import re
 from collections.abc import Sequence
 from xml.etree import ElementTree
 
-from ..checkers.result import PropertyVerdict
-from ..support.omissions import OmissionKind, doubt_lines
+from quorate.checkers.result import PropertyVerdict
+from quorate.support.omissions import OmissionKind, doubt_lines
+
 from .doubts import unneeded_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult

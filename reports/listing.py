@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..checkers.specs.line_coverage import LineCoverage
-from ..language.base.diagnostics import read_source
-from ..support.files import lines_of
+from quorate.checkers.specs.line_coverage import LineCoverage
+from quorate.language.base.diagnostics import read_source
+from quorate.support.files import lines_of
 
 RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
 """Line marks: executed; never executed; a branch that is not counted separately; used only by

@@ -6,10 +6,11 @@ import difflib
 import re
 from collections.abc import Iterator, Sequence
 
-from ..support.escaping import plain
-from ..support.omissions import bug_phrase, doubt_lines
-from ..support.plurals import counted
-from ..traces.display.mermaid import mermaid
+from quorate.support.escaping import plain
+from quorate.support.omissions import bug_phrase, doubt_lines
+from quorate.support.plurals import counted
+from quorate.traces.display.mermaid import mermaid
+
 from .changes import brief_values, change_text, promise_sentences, review_headline
 from .contents import ChangeReview
 from .doubts import omissions_of, unneeded_lines

@@ -8,10 +8,16 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import NamedTuple
 
-from ..checkers.specs.measure.dependencies import TopServiceAvailability
-from ..checkers.specs.measure.figures import CONFIDENCE, InexactReason, MarkovResult, MetricValue
-from ..checkers.specs.measure.units import YEAR, duration_text
-from ..support.omissions import Omission, OmissionKind
+from quorate.checkers.specs.measure.dependencies import TopServiceAvailability
+from quorate.checkers.specs.measure.figures import (
+    CONFIDENCE,
+    InexactReason,
+    MarkovResult,
+    MetricValue,
+)
+from quorate.checkers.specs.measure.units import YEAR, duration_text
+from quorate.support.omissions import Omission, OmissionKind
+
 from .charts import SvgChart, curve
 
 _DIGITS = 7

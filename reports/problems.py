@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..checkers.specs.review.result import FindingKind
-from ..harness.judgement import CodeGrade
-from ..support.omissions import SourceLine, bug_phrase
-from ..support.plurals import counted
-from ..traces.differences import FieldDiff
-from ..traces.trace import Outcome
+from quorate.checkers.specs.review.result import FindingKind
+from quorate.harness.judgement import CodeGrade
+from quorate.support.omissions import SourceLine, bug_phrase
+from quorate.support.plurals import counted
+from quorate.traces.differences import FieldDiff
+from quorate.traces.trace import Outcome
+
 from .contents import ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .doubts import stopping_reason

@@ -8,7 +8,7 @@ import sysconfig
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
 
 _INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platlib", "stdlib"))
 _HASHED = 100  # UTF-16 units from the start of a line

@@ -15,11 +15,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from ..support.omissions import CodeLine, Omission, SourceLine, doubt_text
-from ..support.version import VERSION
-from ..traces.display.events import events_of, lanes
-from ..traces.formatting import show
-from ..traces.trace import Trace
+from quorate.support.omissions import CodeLine, Omission, SourceLine, doubt_text
+from quorate.support.version import VERSION
+from quorate.traces.display.events import events_of, lanes
+from quorate.traces.formatting import show
+from quorate.traces.trace import Trace
+
 from .doubts import placed_doubts, unneeded_lines
 from .findings import ReportedFinding, findings
 from .json_objects import Json

@@ -10,21 +10,21 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self
 
-from ..checkers.result import CheckResult, Verdict, Violation
-from ..support.omissions import Omission, OmissionKind, limits_among
-from ..support.results import Status, VerdictEnum
-from ..traces.itf.untyped import as_trace
-from ..traces.statements import StatementRow
-from ..traces.trace import Outcome, Setting, Trace
+from quorate.checkers.result import CheckResult, Verdict, Violation
+from quorate.support.omissions import Omission, OmissionKind, limits_among
+from quorate.support.results import Status, VerdictEnum
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Outcome, Setting, Trace
 
 if TYPE_CHECKING:
-    from ..checkers.code.conformance import Conformance, ConformanceVerdict
-    from ..checkers.code.interleaving import Interleaving
-    from ..checkers.code.nodes.results import FailureKind, NodeResult
-    from ..harness.adapter import Control
-    from ..harness.flaw_findings import FlawEvidence
-    from ..traces.claims.explanation import Explanation
-    from ..traces.itf.document import ItfDocument
+    from quorate.checkers.code.conformance import Conformance, ConformanceVerdict
+    from quorate.checkers.code.interleaving import Interleaving
+    from quorate.checkers.code.nodes.results import FailureKind, NodeResult
+    from quorate.harness.adapter import Control
+    from quorate.harness.flaw_findings import FlawEvidence
+    from quorate.traces.claims.explanation import Explanation
+    from quorate.traces.itf.document import ItfDocument
 
 
 @dataclass(frozen=True)

@@ -7,14 +7,15 @@ from array import array
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..checkers.code.histories import HistoryResult
-from ..checkers.code.histories.history import History
-from ..checkers.code.stress import summary
-from ..checkers.code.stress.run import StressRunResult
-from ..checkers.code.stress.target import StressTarget
-from ..checkers.result import Verdict
-from ..support.escaping import plain
-from ..support.omissions import Omission
+from quorate.checkers.code.histories import HistoryResult
+from quorate.checkers.code.histories.history import History
+from quorate.checkers.code.stress import summary
+from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.code.stress.target import StressTarget
+from quorate.checkers.result import Verdict
+from quorate.support.escaping import plain
+from quorate.support.omissions import Omission
+
 from .histories import drawing, render
 
 

@@ -11,20 +11,20 @@ import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..api.catalog.built_in import CORPUS
-from ..api.catalog.expectations import unmet_expectations
-from ..api.catalog.manifest import InstanceEntry
-from ..api.catalog.model import Model
-from ..api.catalog.registry import from_manifest, manifests
-from ..api.catalog.settings import resolve_settings
-from ..api.running.check import run
-from ..api.running.engines import CheckLimits
-from ..cli.terminal.status import outcome, quit_with, tell
-from ..support.errors import UsageError
-from ..support.plurals import counted
-from ..support.results import Status
-from ..traces import itf
-from ..traces.trace import Outcome, Trace
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.catalog.expectations import unmet_expectations
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.check import run
+from quorate.api.running.engines import CheckLimits
+from quorate.cli.terminal.status import outcome, quit_with, tell
+from quorate.support.errors import UsageError
+from quorate.support.plurals import counted
+from quorate.support.results import Status
+from quorate.traces import itf
+from quorate.traces.trace import Outcome, Trace
 
 
 def expected_traces() -> Iterator[tuple[Model, InstanceEntry, Path]]:

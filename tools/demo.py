@@ -10,20 +10,20 @@ import sys
 import time
 from pathlib import Path
 
-from ..api.catalog.expectations import unmet_expectations
-from ..api.catalog.model import Model
-from ..api.catalog.registry import find
-from ..api.catalog.settings import resolve_settings
-from ..api.running.check import run
-from ..api.running.check_verdict import check_result
-from ..api.running.engines import CheckLimits
-from ..api.running.results import CheckReport
-from ..checkers.specs.explorer.jit.kernel_code import load_kernels
-from ..cli.commands import replay
-from ..cli.rendering.checks import check_details
-from ..cli.terminal.screen import present
-from ..cli.terminal.status import outcome, quit_with, tell
-from ..support.results import Status
+from quorate.api.catalog.expectations import unmet_expectations
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.check import run
+from quorate.api.running.check_verdict import check_result
+from quorate.api.running.engines import CheckLimits
+from quorate.api.running.results import CheckReport
+from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
+from quorate.cli.commands import replay
+from quorate.cli.rendering.checks import check_details
+from quorate.cli.terminal.screen import present
+from quorate.cli.terminal.status import outcome, quit_with, tell
+from quorate.support.results import Status
 
 HOLD = (
     "two-phase-commit",

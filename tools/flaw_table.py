@@ -12,19 +12,19 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..api.catalog.built_in import CORPUS
-from ..api.catalog.flaws import corpus_file, source_of, split_identifier
-from ..api.catalog.manifest import InstanceEntry, Manifest
-from ..api.catalog.model import Model
-from ..api.catalog.registry import from_manifest, manifests
-from ..api.running.instances import CORRECT
-from ..api.running.replay import load, run
-from ..cli.terminal.status import outcome, quit_with
-from ..support.installation import ROOT
-from ..support.plurals import counted
-from ..support.results import Status
-from ..traces.itf.document import read_document
-from ..traces.trace import OF_RUNS, Outcome
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.catalog.flaws import corpus_file, source_of, split_identifier
+from quorate.api.catalog.manifest import InstanceEntry, Manifest
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.running.instances import CORRECT
+from quorate.api.running.replay import load, run
+from quorate.cli.terminal.status import outcome, quit_with
+from quorate.support.installation import ROOT
+from quorate.support.plurals import counted
+from quorate.support.results import Status
+from quorate.traces.itf.document import read_document
+from quorate.traces.trace import OF_RUNS, Outcome
 
 TABLE = ROOT / "docs" / "flaws.md"
 RELEASES = "releases.txt"

@@ -22,12 +22,13 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from .. import moved
-from ..api.catalog.schema import descriptions
-from ..language.declare.temporal import ClaimDecorator
-from ..support import toml
-from ..support.installation import ROOT
-from ..support.omissions import OmissionKind
+from quorate import moved
+from quorate.api.catalog.schema import descriptions
+from quorate.language.declare.temporal import ClaimDecorator
+from quorate.support import toml
+from quorate.support.installation import ROOT
+from quorate.support.omissions import OmissionKind
+
 from .public_modules import PUBLIC, PublicModule
 
 PAGES = sorted(ROOT.glob("docs/reference/*.md"))

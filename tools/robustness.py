@@ -11,17 +11,17 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from ..api.catalog.built_in import CORPUS
-from ..api.catalog.manifest import DefectEntry, Manifest
-from ..api.catalog.registry import from_manifest, manifests
-from ..api.judging.scripted_runs import follow
-from ..cli.terminal.status import outcome, quit_with
-from ..support.files import write_whole
-from ..support.installation import ROOT
-from ..support.plurals import counted
-from ..support.results import Status
-from ..traces import itf
-from ..traces.itf.document import read_document
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.catalog.manifest import DefectEntry, Manifest
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.judging.scripted_runs import follow
+from quorate.cli.terminal.status import outcome, quit_with
+from quorate.support.files import write_whole
+from quorate.support.installation import ROOT
+from quorate.support.plurals import counted
+from quorate.support.results import Status
+from quorate.traces import itf
+from quorate.traces.itf.document import read_document
 
 DOCUMENT = ROOT / "docs" / "public-defects.md"
 RUNS = CORPUS.parent / "runs"

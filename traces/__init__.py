@@ -2,8 +2,9 @@
 
 import sys
 
-from .. import moved
-from ..language.values.labels import Label
+from quorate import moved
+from quorate.language.values.labels import Label
+
 from .trace import Outcome, Setting, Trace, TraceError, TraceMeta, TrapStep
 
 __all__ = ["Label", "Outcome", "Setting", "Trace", "TraceError", "TraceMeta", "TrapStep"]

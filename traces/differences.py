@@ -6,12 +6,12 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..language.cpython.views import ObjectView, as_viewed
-from ..language.runtime.frozen import freeze
-from ..language.values.core import FrozenBag, FrozenMap, Text, Value
-from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
-from ..language.values.mutable_records import original_class
-from ..language.values.tla import (
+from quorate.language.cpython.views import ObjectView, as_viewed
+from quorate.language.runtime.frozen import freeze
+from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
+from quorate.language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
+from quorate.language.values.mutable_records import original_class
+from quorate.language.values.tla import (
     TlaFunction,
     TlaSequence,
     TlaSet,
@@ -20,7 +20,8 @@ from ..language.values.tla import (
     entry_name,
     tla_text,
 )
-from ..language.values.tuples import is_row
+from quorate.language.values.tuples import is_row
+
 from .formatting import FEW, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
 from .plain_values import as_mapping, in_form_of, stands_for

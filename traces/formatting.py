@@ -8,12 +8,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ..language.declare.processes import ProcessStep, ProgramPoint
-from ..language.values.core import FrozenBag, Node, Text, Value, order_key
-from ..language.values.enums import name_of
-from ..language.values.frozen_dicts import OrderedItems
-from ..language.values.labels import Label
-from ..language.values.tla import (
+from quorate.language.declare.processes import ProcessStep, ProgramPoint
+from quorate.language.values.core import FrozenBag, Node, Text, Value, order_key
+from quorate.language.values.enums import name_of
+from quorate.language.values.frozen_dicts import OrderedItems
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import (
     TlaFunction,
     TlaRecord,
     TlaSequence,
@@ -24,8 +24,8 @@ from ..language.values.tla import (
     for_reading,
     tla_text,
 )
-from ..language.values.tuples import Row, field_names, has_fields, is_row
-from ..support.plurals import counted
+from quorate.language.values.tuples import Row, field_names, has_fields, is_row
+from quorate.support.plurals import counted
 
 FEW = 8
 """Elements of a collection that are shown one by one where it has to be brief."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from ..language.values.core import Value
+from quorate.language.values.core import Value
 
 Named = Mapping[str, Value]
 """A state as variable -> value."""

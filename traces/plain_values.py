@@ -13,8 +13,8 @@ from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any
 
-from ..language.values.core import Node, Value
-from ..language.values.tla import (
+from quorate.language.values.core import Node, Value
+from quorate.language.values.tla import (
     ModelNode,
     TlaFunction,
     TlaRecord,
@@ -24,6 +24,7 @@ from ..language.values.tla import (
     TlaValue,
     tla_function,
 )
+
 from .formatting import is_record, record_fields
 from .partial_states import IGNORE, AnyOf
 

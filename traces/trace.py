@@ -12,12 +12,13 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ..language.base.kinds import Verbatim
-from ..language.declare.processes import ProcessStep, ProcessTable, move_of
-from ..language.values.core import State
-from ..language.values.labels import Label, Trap
-from ..support.errors import FileError
-from ..support.omissions import SourceLine
+from quorate.language.base.kinds import Verbatim
+from quorate.language.declare.processes import ProcessStep, ProcessTable, move_of
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.support.errors import FileError
+from quorate.support.omissions import SourceLine
+
 from .formatting import readable
 
 Setting = int | bool | str

@@ -14,13 +14,14 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import ModuleType
 from typing import Any, ParamSpec, TypeVar
 
-from ...checkers.errors import SpecProblem
-from ...language.base.diagnostics import SpecErrors
-from ...support import keeper
-from ...support.annotations import signature_of
-from ...support.errors import UsageError
-from ...support.limits import LimitReached
-from ...support.results import CommandResult
+from quorate.checkers.errors import SpecProblem
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.support import keeper
+from quorate.support.annotations import signature_of
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.results import CommandResult
+
 from ..calls import errors_of_library
 from ..catalog.imports import has_started_afresh, is_for_command, start_afresh
 from ..catalog.objects import module_of

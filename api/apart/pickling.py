@@ -19,14 +19,15 @@ from functools import cached_property
 from types import BuiltinFunctionType, FunctionType, MappingProxyType
 from typing import Any
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.base.sources import module_file
-from ...language.cpython_fallback import under_cpython
-from ...language.declare.flaws import GENERATED, with_flaws
-from ...language.declare.processes import CURSOR, UNWINDING
-from ...language.instance import Instance, SpecArguments, instantiate
-from ...language.outline import SpecOutline
-from ...language.spec import Spec
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.sources import module_file
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.declare.flaws import GENERATED, with_flaws
+from quorate.language.declare.processes import CURSOR, UNWINDING
+from quorate.language.instance import Instance, SpecArguments, instantiate
+from quorate.language.outline import SpecOutline
+from quorate.language.spec import Spec
+
 from ..catalog.imports import current_start
 from ..catalog.loading import load_module
 from ..catalog.model import Model
@@ -254,7 +255,7 @@ def _member(module: str, file: str, name: str) -> object:
 
 
 def _unwinding(spec: type[Spec], cursors: bool) -> type[Spec]:
-    from ...language.process.unwinding import unwinding
+    from quorate.language.process.unwinding import unwinding
 
     return unwinding(spec, cursors=cursors)
 

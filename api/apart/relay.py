@@ -11,7 +11,8 @@ from collections.abc import Callable
 from multiprocessing.connection import Connection
 from typing import Any
 
-from ...support import lifeline
+from quorate.support import lifeline
+
 from ..observer import current_observer
 from ..progress import CallbackObserver, Progress
 from . import pickling

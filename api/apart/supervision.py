@@ -17,12 +17,12 @@ from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection, wait
 from typing import Any
 
-from ...harness.outside import stalled_lines
-from ...support import lifeline
-from ...support.limits import LimitReached
-from ...support.processes import ending_of
-from ...support.stalls import StallWatch, real_time
-from ...support.supervisor import die_with_parent
+from quorate.harness.outside import stalled_lines
+from quorate.support import lifeline
+from quorate.support.limits import LimitReached
+from quorate.support.processes import ending_of
+from quorate.support.stalls import StallWatch, real_time
+from quorate.support.supervisor import die_with_parent
 
 _POLL = 0.1  # seconds; also the time in which a signal to the process group reaches both
 _LAST_WORDS = 30.0  # seconds that the fork gets after an interrupt

@@ -29,9 +29,10 @@ from types import (
 )
 from typing import Any
 
-from ...language.base.source_maps import written_in
-from ...support.annotations import annotations_of, is_alias
-from ...support.lazy_imports import resolve_lazy_imports
+from quorate.language.base.source_maps import written_in
+from quorate.support.annotations import annotations_of, is_alias
+from quorate.support.lazy_imports import resolve_lazy_imports
+
 from .purity import (
     annotation_reads_outside,
     code_of,

@@ -11,8 +11,9 @@ import sys
 from pathlib import Path
 from typing import TypeVar
 
-from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
-from ...support.installation import ROOT, TOOL_PACKAGES
+from quorate.checkers.specs.explorer.jit.cache import cache_directory, read, write
+from quorate.support.installation import ROOT, TOOL_PACKAGES
+
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from .digests import identity

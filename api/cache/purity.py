@@ -22,7 +22,7 @@ from types import (
 )
 from typing import Any
 
-from ...support.installation import ROOT
+from quorate.support.installation import ROOT
 
 _PURE = (
     "abc",

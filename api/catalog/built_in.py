@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ...language.declare.flaws import MANIFEST
-from ...support.installation import ROOT
+from quorate.language.declare.flaws import MANIFEST
+from quorate.support.installation import ROOT
 
 CORPUS = ROOT / "traces" / "corpus"
 OF_CORPUS = "corpus:"

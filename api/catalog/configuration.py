@@ -8,9 +8,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...checkers.code.stages import stages_named
-from ...support import toml
-from ...support.errors import UsageError
+from quorate.checkers.code.stages import stages_named
+from quorate.support import toml
+from quorate.support.errors import UsageError
+
 from ..folders import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
 from .loading import PROJECT

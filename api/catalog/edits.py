@@ -16,10 +16,10 @@ from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 
-from ...harness.user_errors import is_own
-from ...language.base.sources import module_syntax
-from ...language.cpython.reachable_code import nested
-from ...support.system import process_start
+from quorate.harness.user_errors import is_own
+from quorate.language.base.sources import module_syntax
+from quorate.language.cpython.reachable_code import nested
+from quorate.support.system import process_start
 
 _BYTECODE_HEADER = 16  # bytes
 _READING = re.compile(r"(?:\b|_)(?:open|read|load|getenv|environ)(?:\b|_)")

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ...support.plurals import counted
+from quorate.support.plurals import counted
+
 from .manifest import InstanceEntry
 
 if TYPE_CHECKING:
-    from ...checkers.result import CheckResult
+    from quorate.checkers.result import CheckResult
 
 
 def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...checkers.code.histories.models import MODELS
-from ...checkers.code.histories.specs import SpecModel
-from ...support.errors import UsageError
-from ...support.suggestions import unknown
+from quorate.checkers.code.histories.models import MODELS
+from quorate.checkers.code.histories.specs import SpecModel
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
+
 from .layers import select_layer
 from .registry import find
 from .settings import typed_parameters

@@ -19,14 +19,15 @@ from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.code.modules import imported_by
-from ...harness.user_errors import is_own
-from ...language.base.sources import module_file
-from ...language.cpython.reachable_code import ReachableCode
-from ...language.declare.flaws import with_flaws
-from ...language.spec import Spec
-from ...support.errors import UsageError
-from ...support.omissions import OmissionKind
+from quorate.checkers.code.modules import imported_by
+from quorate.harness.user_errors import is_own
+from quorate.language.base.sources import module_file
+from quorate.language.cpython.reachable_code import ReachableCode
+from quorate.language.declare.flaws import with_flaws
+from quorate.language.spec import Spec
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
+
 from ..observer import current_observer
 from .edits import (
     file_digest,

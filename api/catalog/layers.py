@@ -12,12 +12,13 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.declare.members import DeclarationErrors
-from ...language.implicit_parameters import with_parameters
-from ...language.schema.shape import shape_of
-from ...support.errors import UsageError
-from ...traces.trace import Setting
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.members import DeclarationErrors
+from quorate.language.implicit_parameters import with_parameters
+from quorate.language.schema.shape import shape_of
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting
+
 from ..observer import notify
 from .bounds import FlawBounds, bounds_of
 from .built_in import is_built_in, manifests_in

@@ -19,14 +19,15 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from ...language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors
-from ...language.declare.computed import advice_at
-from ...language.ir.nodes import SourceSpan
-from ...support.errors import UsageError
-from ...support.files import read_python
-from ...support.installation import ROOT
-from ...support.omissions import OmissionKind
-from ...support.suggestions import unknown
+from quorate.language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors
+from quorate.language.declare.computed import advice_at
+from quorate.language.ir.nodes import SourceSpan
+from quorate.support.errors import UsageError
+from quorate.support.files import read_python
+from quorate.support.installation import ROOT
+from quorate.support.omissions import OmissionKind
+from quorate.support.suggestions import unknown
+
 from ..observer import current_observer, running_user_code
 from .edits import remove_old_bytecode
 from .imports import (

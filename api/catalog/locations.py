@@ -10,13 +10,14 @@ from dataclasses import replace
 from pathlib import Path
 from types import CodeType
 
-from ...language.base.source_maps import original_line, written_in
-from ...language.base.sources import class_file
-from ...language.declare.declarations import mark_of
-from ...support.annotations import annotations_of
-from ...support.files import from_here
-from ...support.omissions import Omission, SourceLine
-from ...traces.display.glossary import class_source
+from quorate.language.base.source_maps import original_line, written_in
+from quorate.language.base.sources import class_file
+from quorate.language.declare.declarations import mark_of
+from quorate.support.annotations import annotations_of
+from quorate.support.files import from_here
+from quorate.support.omissions import Omission, SourceLine
+from quorate.traces.display.glossary import class_source
+
 from .model import Model
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")

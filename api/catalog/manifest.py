@@ -14,14 +14,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...harness.nodes.options import OPTION_NAMES, NodeOptions
-from ...language.base.kinds import Kind
-from ...language.declare.flaws import MANIFEST as MANIFEST
-from ...support import toml
-from ...support.errors import FileError
-from ...support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
-from ...support.suggestions import unknown
-from ...traces.trace import Outcome, Setting
+from quorate.harness.nodes.options import OPTION_NAMES, NodeOptions
+from quorate.language.base.kinds import Kind
+from quorate.language.declare.flaws import MANIFEST as MANIFEST
+from quorate.support import toml
+from quorate.support.errors import FileError
+from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
+from quorate.support.suggestions import unknown
+from quorate.traces.trace import Outcome, Setting
+
 from .built_in import adapter_of, is_built_in
 
 T = typing.TypeVar("T")

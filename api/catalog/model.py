@@ -14,22 +14,23 @@ from pathlib import Path
 from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
-from ...harness.adapter import Adapter, Control
-from ...harness.log_map import LogMap
-from ...harness.nodes.base import FreeNode, node_system
-from ...harness.nodes.events import NodeSystem
-from ...harness.nodes.options import NodeOptions
-from ...harness.user_errors import error_line
-from ...language.base.diagnostics import SpecErrors
-from ...language.declare.flaws import with_flaws
-from ...language.declare.temporal import refined_claims
-from ...language.instance import Instance
-from ...language.ir.nodes import PropertyKind
-from ...language.spec import Spec
-from ...support.errors import UsageError
-from ...support.omissions import SourceLine
-from ...support.suggestions import unknown
-from ...traces.trace import Setting
+from quorate.harness.adapter import Adapter, Control
+from quorate.harness.log_map import LogMap
+from quorate.harness.nodes.base import FreeNode, node_system
+from quorate.harness.nodes.events import NodeSystem
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.user_errors import error_line
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.flaws import with_flaws
+from quorate.language.declare.temporal import refined_claims
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.spec import Spec
+from quorate.support.errors import UsageError
+from quorate.support.omissions import SourceLine
+from quorate.support.suggestions import unknown
+from quorate.traces.trace import Setting
+
 from ..programs import EXEC, kept_for_call, program_of
 from . import loading
 from .built_in import CODE_PACKAGES

@@ -11,20 +11,21 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ...checkers.result import PYTHON, SWARM
-from ...language.base.diagnostics import Diagnostic, SpecErrors
-from ...language.base.kinds import SourceSpan
-from ...language.declare.flaws import manifest_beside
-from ...language.instance import Instance
-from ...language.progress import fairness_text
-from ...language.tlaplus.constants import is_node_set, parsed_setting
-from ...language.tlaplus.core.specification import Specification
-from ...language.tlaplus.instance import ModuleInstance, ModuleSource
-from ...support.errors import UsageError
-from ...support.files import from_here
-from ...support.omissions import SourceLine
-from ...support.suggestions import suggestion, unknown
-from ...traces.trace import Setting
+from quorate.checkers.result import PYTHON, SWARM
+from quorate.language.base.diagnostics import Diagnostic, SpecErrors
+from quorate.language.base.kinds import SourceSpan
+from quorate.language.declare.flaws import manifest_beside
+from quorate.language.instance import Instance
+from quorate.language.progress import fairness_text
+from quorate.language.tlaplus.constants import is_node_set, parsed_setting
+from quorate.language.tlaplus.core.specification import Specification
+from quorate.language.tlaplus.instance import ModuleInstance, ModuleSource
+from quorate.support.errors import UsageError
+from quorate.support.files import from_here
+from quorate.support.omissions import SourceLine
+from quorate.support.suggestions import suggestion, unknown
+from quorate.traces.trace import Setting
+
 from ..observer import notify
 from .manifest import InstanceEntry, Manifest, ManifestError, describes_a_model, load
 from .model import Model, Parameter

@@ -11,8 +11,9 @@ from importlib.machinery import PathFinder
 from importlib.util import find_spec
 from pathlib import Path
 
-from ...support.installation import ROOT
-from ...traces.trace import TraceError
+from quorate.support.installation import ROOT
+from quorate.traces.trace import TraceError
+
 from .loading import is_file, project_root, source_folders, split_module
 from .model import Model
 from .projects import project_of

@@ -6,12 +6,13 @@ import inspect
 import typing
 from collections.abc import Iterator
 
-from ...language.base.sources import in_notebook, is_generated
-from ...language.cpython.reachable_code import ReachableCode
-from ...language.declare.parts import NamedMixin
-from ...language.spec import Spec
-from ...support.annotations import annotations_of
-from ...support.errors import UsageError
+from quorate.language.base.sources import in_notebook, is_generated
+from quorate.language.cpython.reachable_code import ReachableCode
+from quorate.language.declare.parts import NamedMixin
+from quorate.language.spec import Spec
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
+
 from .objects import module_of
 
 

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import ModuleType
 
-from ...language.base.sources import file_of_globals
+from quorate.language.base.sources import file_of_globals
 
 IN_MEMORY = "<memory>"
 """The place of an object that no other process can import."""

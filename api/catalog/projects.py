@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...support.errors import UsageError
-from ...support.installation import ROOT
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
+
 from .built_in import manifests_in
 from .configuration import CiConfiguration, configured, manifests_of, strictness_in
 from .loading import PROJECT

@@ -8,11 +8,12 @@ from dataclasses import dataclass
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ...language.base.sources import own_names
-from ...language.declare.declarations import given_name, mark_of, subject_of
-from ...language.ir.nodes import PropertyKind
-from ...support.installation import ROOT
-from ...support.suggestions import unknown
+from quorate.language.base.sources import own_names
+from quorate.language.declare.declarations import given_name, mark_of, subject_of
+from quorate.language.ir.nodes import PropertyKind
+from quorate.support.installation import ROOT
+from quorate.support.suggestions import unknown
+
 from . import loading
 from .built_in import is_built_in
 from .manifest import (

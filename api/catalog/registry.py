@@ -21,22 +21,23 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.base.sources import class_file
-from ...language.cpython_fallback import under_cpython
-from ...language.declare.declarations import ParameterDeclaration
-from ...language.declare.flaws import manifest_beside
-from ...language.declare.members import node_class_of
-from ...language.declare.temporal import fairness_of, refined_claims
-from ...language.implicit_parameters import with_parameters
-from ...language.instance import Instance, instantiate, require_annotations
-from ...language.schema.shape import flaws_of, parameter_attributes
-from ...language.spec import Spec
-from ...support.errors import UsageError
-from ...support.installation import ROOT
-from ...support.omissions import SourceLine
-from ...support.suggestions import unknown
-from ...traces.display.glossary import roles_of
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.sources import class_file
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.declare.declarations import ParameterDeclaration
+from quorate.language.declare.flaws import manifest_beside
+from quorate.language.declare.members import node_class_of
+from quorate.language.declare.temporal import fairness_of, refined_claims
+from quorate.language.implicit_parameters import with_parameters
+from quorate.language.instance import Instance, instantiate, require_annotations
+from quorate.language.schema.shape import flaws_of, parameter_attributes
+from quorate.language.spec import Spec
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
+from quorate.support.omissions import SourceLine
+from quorate.support.suggestions import unknown
+from quorate.traces.display.glossary import roles_of
+
 from ..observer import notify
 from . import loading
 from .built_in import is_built_in, manifests_in
@@ -97,8 +98,8 @@ class ClassModel(AnyModel):
     @property
     def fairness(self) -> Mapping[str, str]:
         """See `Model`."""
-        from ...language.compiler.declarations.fairness import as_written
-        from ...language.progress import fairness_text
+        from quorate.language.compiler.declarations.fairness import as_written
+        from quorate.language.progress import fairness_text
 
         found = fairness_of(self.spec).items()
         return {name: fairness_text(as_written(name, fairness)) for name, (fairness, _) in found}

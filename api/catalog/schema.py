@@ -13,11 +13,12 @@ import typing
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ...harness.guarantees import NetworkGuarantee
-from ...harness.nodes.options import ANSWERS, NodeOptions
-from ...language.base.kinds import Kind
-from ...support.omissions.acceptances import ACCEPTABLE_KINDS, AcceptedDoubt
-from ...traces.trace import Outcome
+from quorate.harness.guarantees import NetworkGuarantee
+from quorate.harness.nodes.options import ANSWERS, NodeOptions
+from quorate.language.base.kinds import Kind
+from quorate.support.omissions.acceptances import ACCEPTABLE_KINDS, AcceptedDoubt
+from quorate.traces.trace import Outcome
+
 from . import manifest
 
 Schema = dict[str, Any]

@@ -9,11 +9,12 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any
 
-from ...language.evaluation.traps import ASSERTIONS
-from ...support.errors import UsageError
-from ...support.suggestions import brief, has_it, unknown
-from ...traces.trace import Setting, setting_text
-from ...traces.trace import stored as stored  # has always been found here, too
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, has_it, unknown
+from quorate.traces.trace import Setting, setting_text
+from quorate.traces.trace import stored as stored  # has always been found here, too
+
 from .bounds import FlawBounds, bounds_of
 from .manifest import DEADLOCK, InstanceEntry
 from .model import Model

@@ -10,8 +10,8 @@ from .manifest import SurvivorEntry
 from .model import Model
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import MutantVerdict
-    from ...checkers.specs.mutation.sites import MutationSite
+    from quorate.checkers.specs.mutation.judging import MutantVerdict
+    from quorate.checkers.specs.mutation.sites import MutationSite
 
 
 @dataclass(frozen=True)

@@ -9,18 +9,19 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.stress.loopback import require_loopback_text
-from ...checkers.code.stress.maelstrom import maelstrom_target
-from ...checkers.code.stress.target import (
+from quorate.checkers.code.stress.loopback import require_loopback_text
+from quorate.checkers.code.stress.maelstrom import maelstrom_target
+from quorate.checkers.code.stress.target import (
     MOST_CLIENTS,
     MOST_NODES,
     StressTarget,
     read_target,
     workload_named,
 )
-from ...support.errors import UsageError
-from ...support.installation import ROOT
-from ...support.suggestions import unknown
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
+from quorate.support.suggestions import unknown
+
 from .built_in import CODE_PACKAGES
 from .loading import is_file, load_module, member, split
 from .objects import held

@@ -5,17 +5,18 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...checkers.result import INTERRUPTED
-from ...harness.judgement import has_mistake
-from ...harness.replay import SPEC
-from ...reports.json_objects import Json
-from ...support.errors import UsageError
-from ...support.omissions import INTERRUPTION
-from ...support.plurals import counted
-from ...support.results import CommandResult
-from ...support.suggestions import unknown
-from ...traces.formatting import step_text
-from ...traces.trace import Outcome
+from quorate.checkers.result import INTERRUPTED
+from quorate.harness.judgement import has_mistake
+from quorate.harness.replay import SPEC
+from quorate.reports.json_objects import Json
+from quorate.support.errors import UsageError
+from quorate.support.omissions import INTERRUPTION
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult
+from quorate.support.suggestions import unknown
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Outcome
+
 from .. import arguments
 from ..arguments import PathLike, SpecLike
 from ..calls import api_function

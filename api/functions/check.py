@@ -6,9 +6,10 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import Literal
 
-from ...checkers.specs.second_opinion.budgets import confirm_seconds
-from ...reports.json_objects import Json
-from ...support.limits import interrupting_after
+from quorate.checkers.specs.second_opinion.budgets import confirm_seconds
+from quorate.reports.json_objects import Json
+from quorate.support.limits import interrupting_after
+
 from .. import arguments
 from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike

@@ -7,19 +7,20 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
-from ...reports.changes import review_headline, review_json
-from ...reports.contents import ChangeReview
-from ...reports.doubts import omissions_of, stopping_reason, unneeded_lines
-from ...reports.findings import ReportedFinding, findings
-from ...reports.implementations import instances
-from ...reports.json_objects import Json
-from ...reports.judged import JobResult
-from ...reports.markdown import headline
-from ...support.errors import UsageError
-from ...support.omissions import bug_phrase
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status, gravest
-from ...traces.statements import statements_json
+from quorate.reports.changes import review_headline, review_json
+from quorate.reports.contents import ChangeReview
+from quorate.reports.doubts import omissions_of, stopping_reason, unneeded_lines
+from quorate.reports.findings import ReportedFinding, findings
+from quorate.reports.implementations import instances
+from quorate.reports.json_objects import Json
+from quorate.reports.judged import JobResult
+from quorate.reports.markdown import headline
+from quorate.support.errors import UsageError
+from quorate.support.omissions import bug_phrase
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status, gravest
+from quorate.traces.statements import statements_json
+
 from .. import arguments
 from ..arguments import SpecLike
 from ..calls import api_function

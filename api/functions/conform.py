@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, TypedDict, Unpack, overload
 
-from ...harness.replay import PARTED
-from ...reports.json_objects import Json, nodes_json
-from ...support.errors import UsageError
-from ...traces.display.statements import statement_lines
-from ...traces.formatting import step_text
+from quorate.harness.replay import PARTED
+from quorate.reports.json_objects import Json, nodes_json
+from quorate.support.errors import UsageError
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.formatting import step_text
+
 from .. import arguments
 from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
@@ -26,8 +27,9 @@ from ..running.instances import free_nodes, implementation
 from ..running.saving import say_unsaved
 
 if TYPE_CHECKING:
-    from ...harness.nodes import FreeNode
-    from ...harness.programs import Program
+    from quorate.harness.nodes import FreeNode
+    from quorate.harness.programs import Program
+
     from ..running.nodes.verdict import NodeReport
 
 
@@ -43,7 +45,7 @@ class ConformedCode(Result[ConformanceReport]):
             yield Counterexample(group.trace, path, report.model, report.instance)
 
     def _figures(self) -> Iterator[Figure]:
-        from ...reports.counterexample import ReplayLane
+        from quorate.reports.counterexample import ReplayLane
 
         report = self.evidence
         for group in report.result.groups:

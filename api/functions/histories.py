@@ -9,17 +9,18 @@ from dataclasses import dataclass, field
 from itertools import chain, islice
 from typing import Any
 
-from ...checkers.code.histories import HistoryResult, Recorder
-from ...checkers.code.histories.check import Source, judge_history, model_of
-from ...checkers.code.histories.fields import Fields, mapped_names
-from ...checkers.code.histories.history import NEVER, ORDERS, History, Operation
-from ...checkers.code.histories.isolation.choice import TRANSACTIONS, level_for
-from ...checkers.code.histories.limits import HistoryBudget
-from ...checkers.code.histories.models import MODELS, SequentialModel
-from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind, within
-from ...support.results import CommandResult, Status, gravest
-from ...support.suggestions import unknown
+from quorate.checkers.code.histories import HistoryResult, Recorder
+from quorate.checkers.code.histories.check import Source, judge_history, model_of
+from quorate.checkers.code.histories.fields import Fields, mapped_names
+from quorate.checkers.code.histories.history import NEVER, ORDERS, History, Operation
+from quorate.checkers.code.histories.isolation.choice import TRANSACTIONS, level_for
+from quorate.checkers.code.histories.limits import HistoryBudget
+from quorate.checkers.code.histories.models import MODELS, SequentialModel
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind, within
+from quorate.support.results import CommandResult, Status, gravest
+from quorate.support.suggestions import unknown
+
 from .. import arguments
 from ..arguments import Parameters, SpecLike
 from ..calls import api_function
@@ -58,7 +59,7 @@ class JudgedHistories(Result[Sequence[JudgedHistory]]):
         return {"verdict": word, "histories": [history.document for history in self.evidence]}
 
     def _figures(self) -> Iterator[Figure]:
-        from ...reports.histories import drawing, render
+        from quorate.reports.histories import drawing, render
 
         first = self.evidence[0]
         if first.found is not None:

@@ -10,16 +10,17 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...support.errors import UsageError
-from ...support.omissions import Omission
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
-from ...traces import itf
-from ...traces.interchange.matching import broken_earlier, match_trace
-from ...traces.interchange.reading import read_foreign
-from ...traces.trace import OF_RUNS, Trace, TraceMeta
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+from quorate.traces import itf
+from quorate.traces.interchange.matching import broken_earlier, match_trace
+from quorate.traces.interchange.reading import read_foreign
+from quorate.traces.trace import OF_RUNS, Trace, TraceMeta
+
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function

@@ -9,11 +9,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
-from ...language.ir.nodes import PropertyKind
-from ...reports.json_objects import Json
-from ...support.errors import UsageError
-from ...support.files import read_text
-from ...traces.trace import Setting
+from quorate.language.ir.nodes import PropertyKind
+from quorate.reports.json_objects import Json
+from quorate.support.errors import UsageError
+from quorate.support.files import read_text
+from quorate.traces.trace import Setting
+
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -33,9 +34,9 @@ from ..running.second_opinion import require_same
 from .check import CheckedSpec
 
 if TYPE_CHECKING:
-    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
-    from ...checkers.specs.symbolic.infer.engine import InferenceResult
-    from ...language.instance import Instance
+    from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
+    from quorate.checkers.specs.symbolic.infer.engine import InferenceResult
+    from quorate.language.instance import Instance
 
 LARGEST_CLAUSE = 6
 FOUND_BY = "Found by: quorate infer "
@@ -84,7 +85,7 @@ def infer(
     progress: ProgressCallback | None = None,
 ) -> Result[InferenceReport]:
     """Find auxiliary invariants that make a property inductive, as `quorate infer` does."""
-    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
+    from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
     arguments.require_whole(0, LARGEST_CLAUSE, variables=variables)
     arguments.require_whole(1, LARGEST_CLAUSE, literals=literals)
@@ -170,7 +171,7 @@ def _search(
     template: ClauseTemplate | None,
     time_limit: float | None,
 ) -> InferenceResult:
-    from ...checkers.specs.symbolic.infer.engine import infer as inferred
+    from quorate.checkers.specs.symbolic.infer.engine import infer as inferred
 
     def with_lemmas(
         sizes: Mapping[str, Setting], lemmas: Mapping[str, Callable[..., Any]]

@@ -9,13 +9,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.interleaving import Interleaving
-from ...checkers.code.interleaving.search import TIME_LIMIT
-from ...support.annotations import signature_of
-from ...support.errors import UsageError
-from ...support.omissions import OmissionKind
-from ...support.plurals import counted
-from ...support.results import CommandResult
+from quorate.checkers.code.interleaving import Interleaving
+from quorate.checkers.code.interleaving.search import TIME_LIMIT
+from quorate.support.annotations import signature_of
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult
+
 from .. import arguments
 from ..apart.calls import apart_if, is_name
 from ..arguments import PathLike

@@ -8,12 +8,13 @@ from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...reports.json_objects import Json
-from ...reports.measures import MarkovReport
-from ...support.errors import UsageError
-from ...support.omissions import within
-from ...support.results import CommandResult, Status
-from ...support.toml import TomlEntry
+from quorate.reports.json_objects import Json
+from quorate.reports.measures import MarkovReport
+from quorate.support.errors import UsageError
+from quorate.support.omissions import within
+from quorate.support.results import CommandResult, Status
+from quorate.support.toml import TomlEntry
+
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -37,8 +38,8 @@ from ..running.measure import (
 )
 
 if TYPE_CHECKING:  # They need SciPy.
-    from ...checkers.specs.measure.chain import MarkovChain
-    from ...checkers.specs.measure.figures import MarkovQuery
+    from quorate.checkers.specs.measure.chain import MarkovChain
+    from quorate.checkers.specs.measure.figures import MarkovQuery
 
 
 class Measurements(Result[Sequence[MarkovReport]]):
@@ -220,7 +221,7 @@ class _ChainExporter:
             require_file(self._target, f"--export {self._target}")
 
     def __call__(self, chain: MarkovChain, question: MarkovQuery) -> None:
-        from ...checkers.specs.measure.export import export_chain
+        from quorate.checkers.specs.measure.export import export_chain
 
         if isinstance(self._target, Path):
             text = export_chain(chain, question, drn=self._target.suffix == ".drn")

@@ -8,14 +8,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from ...checkers.specs.string_coverage import untried_in
-from ...language.base.sources import in_notebook
-from ...reports.json_objects import Json
-from ...support.errors import UsageError
-from ...support.files import from_here
-from ...support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLine, as_limits
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
+from quorate.checkers.specs.string_coverage import untried_in
+from quorate.language.base.sources import in_notebook
+from quorate.reports.json_objects import Json
+from quorate.support.errors import UsageError
+from quorate.support.files import from_here
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLine, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+
 from .. import arguments
 from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
@@ -36,7 +37,7 @@ from ..spec_errors import FailedCheck, failures_of
 from ..tested_code import note_implementation
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import MutantVerdict, MutationBaseline
+    from quorate.checkers.specs.mutation.judging import MutantVerdict, MutationBaseline
 
 
 @dataclass(frozen=True)
@@ -212,7 +213,7 @@ def _in_spec(
     meter: ProgressMeter,
     doubts: list[Omission],
 ) -> Iterator[MutantVerdict]:
-    from ...checkers.specs.mutation.judging import judge_mutants
+    from quorate.checkers.specs.mutation.judging import judge_mutants
 
     expected = [_baseline(model, entry, doubts) for entry in entries]
     return judge_mutants(expected, elsewhere=inherited_files(model), progress=meter.say)
@@ -222,7 +223,8 @@ def _in_code(
     model: Model, of_code: CodeMutationOptions, meter: ProgressMeter
 ) -> Iterator[MutantVerdict]:
     """Mistakes in an implementation and its adapters."""
-    from ...checkers.code.mutation.trials import judge_code_mutants
+    from quorate.checkers.code.mutation.trials import judge_code_mutants
+
     from ..judging.code_mutation import code_of
 
     code = code_of(model, of_code.against, of_code.tests)
@@ -251,9 +253,9 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
 
 def _baseline(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> MutationBaseline:
     """Explore the unmutated spec, and add to the doubts. Raises UsageError unless it holds."""
-    from ...checkers.result import Verdict
-    from ...checkers.specs.explorer import explore_compiled
-    from ...checkers.specs.mutation.judging import MutationBaseline
+    from quorate.checkers.result import Verdict
+    from quorate.checkers.specs.explorer import explore_compiled
+    from quorate.checkers.specs.mutation.judging import MutationBaseline
 
     settings = resolve_settings(model, instance=entry.name)
     instance = build(model, settings.parameters, settings.flaws)

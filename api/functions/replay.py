@@ -9,13 +9,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...checkers.specs.second_opinion.aliasing import may_differ
-from ...language.base.diagnostics import SpecErrors
-from ...reports.json_objects import Json
-from ...support.errors import UsageError
-from ...support.results import Status
-from ...traces.itf.document import ItfDocument, read_document
-from ...traces.trace import Trace, TraceError
+from quorate.checkers.specs.second_opinion.aliasing import may_differ
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.reports.json_objects import Json
+from quorate.support.errors import UsageError
+from quorate.support.results import Status
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.trace import Trace, TraceError
+
 from .. import arguments
 from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
@@ -99,7 +100,7 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             yield from failures_of(report)
 
     def _figures(self) -> Iterator[Figure]:
-        from ...reports.counterexample import replay_lane
+        from quorate.reports.counterexample import replay_lane
 
         for finished in self.replays:
             loaded = finished.loaded

@@ -7,13 +7,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...reports.changes import changes, facts_of, in_order, promise_sentences, review_json
-from ...reports.contents import ReportContents
-from ...reports.json_objects import Json
-from ...reports.problems import KNOWN, assurance, problems
-from ...support.errors import UsageError
-from ...support.results import CommandResult, Status, gravest
-from ...support.version import VERSION
+from quorate.reports.changes import changes, facts_of, in_order, promise_sentences, review_json
+from quorate.reports.contents import ReportContents
+from quorate.reports.json_objects import Json
+from quorate.reports.problems import KNOWN, assurance, problems
+from quorate.support.errors import UsageError
+from quorate.support.results import CommandResult, Status, gravest
+from quorate.support.version import VERSION
+
 from .. import arguments
 from ..apart.calls import apart_if
 from ..arguments import Parameters, PathLike, SpecLike
@@ -54,7 +55,7 @@ class ReportResult(Result[ReportContents]):
 
     def page(self) -> str:
         """The report as one HTML page."""
-        from ...reports.html import render
+        from quorate.reports.html import render
 
         return render(self.evidence)
 

@@ -7,9 +7,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from ...reports.json_objects import as_json
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status, gravest
+from quorate.reports.json_objects import as_json
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status, gravest
+
 from .. import arguments
 from ..arguments import PathLike
 from ..calls import api_function
@@ -19,7 +20,7 @@ from ..progress import ProgressCallback
 from ..results import Result
 
 if TYPE_CHECKING:
-    from ...runtime.postgres.resolve import InDoubtTransaction
+    from quorate.runtime.postgres.resolve import InDoubtTransaction
 
 
 @dataclass(frozen=True)
@@ -55,7 +56,7 @@ def resolve(
         raise arguments.refusal("databases", databases, "one or more connection strings")
     folders = [arguments.path_of("data", folder) for folder in arguments.one_or_many(data)]
     with needing_the_runtime("postgres"), doing("resolving the transactions"):
-        from ...runtime.postgres.resolve import resolve as finish_prepared
+        from quorate.runtime.postgres.resolve import resolve as finish_prepared
 
         # With a factory, the thread keeps the event loop that its owner has set.
         with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:

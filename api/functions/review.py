@@ -5,10 +5,11 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Iterable
 
-from ...checkers.specs.review.result import ReviewResult
-from ...checkers.specs.string_coverage import untried_in
-from ...reports.json_objects import Json
-from ...support.results import CommandResult
+from quorate.checkers.specs.review.result import ReviewResult
+from quorate.checkers.specs.string_coverage import untried_in
+from quorate.reports.json_objects import Json
+from quorate.support.results import CommandResult
+
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -43,7 +44,7 @@ def review(
     progress: ProgressCallback | None = None,
 ) -> Result[ReviewResult]:
     """Find claims that cannot fail and unused parts of a spec, as `quorate review` does."""
-    from ...checkers.specs.review import engine
+    from quorate.checkers.specs.review import engine
 
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_seconds(time_limit=time_limit)

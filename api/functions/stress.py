@@ -11,16 +11,17 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.stress import Workload, summary
-from ...checkers.code.stress.maelstrom import NodesCountFromOne
-from ...checkers.code.stress.run import StressSettings
-from ...checkers.code.stress.search import FaultName, StressSearchResult, search
-from ...checkers.code.stress.target import StressTarget
-from ...reports.timeline import page, timeline
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import OmissionKind
-from ...support.results import CommandResult
+from quorate.checkers.code.stress import Workload, summary
+from quorate.checkers.code.stress.maelstrom import NodesCountFromOne
+from quorate.checkers.code.stress.run import StressSettings
+from quorate.checkers.code.stress.search import FaultName, StressSearchResult, search
+from quorate.checkers.code.stress.target import StressTarget
+from quorate.reports.timeline import page, timeline
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.results import CommandResult
+
 from .. import arguments
 from ..arguments import PathLike
 from ..calls import api_function

@@ -20,14 +20,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ...checkers.code.histories.limits import USUAL_MEMORY
-from ...checkers.code.stress.events import EventLogOutcome, EventLogVerdict, validation_command
-from ...checkers.code.stress.processes import ProcessTree
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.limits import Deadline
-from ...support.memory import size
-from ...support.omissions import within
+from quorate.checkers.code.histories.limits import USUAL_MEMORY
+from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict, validation_command
+from quorate.checkers.code.stress.processes import ProcessTree
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.limits import Deadline
+from quorate.support.memory import size
+from quorate.support.omissions import within
 
 EXPLANATION = "events.txt"
 """The file beside the logs that has the result in words, after all that a log map has printed."""

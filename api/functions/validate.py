@@ -10,18 +10,19 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
-from ...checkers.code import validation
-from ...checkers.code.validation.log import RuledOutAction
-from ...harness.log_map import LogMap
-from ...language.instance import Instance
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import Omission, OmissionKind, as_limits, collected, sentences
-from ...support.plurals import counted
-from ...support.results import CommandResult
-from ...support.suggestions import unknown
-from ...traces.claims.lassos import finite_runs_note
-from ...traces.trace import Setting, TraceError
+from quorate.checkers.code import validation
+from quorate.checkers.code.validation.log import RuledOutAction
+from quorate.harness.log_map import LogMap
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind, as_limits, collected, sentences
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult
+from quorate.support.suggestions import unknown
+from quorate.traces.claims.lassos import finite_runs_note
+from quorate.traces.trace import Setting, TraceError
+
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function

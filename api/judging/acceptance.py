@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ...checkers.code.stages import CampaignStage, stages_named
-from ...reports.judged import CiVerdict, JobResult
-from ...support.omissions import Omission, OmissionKind
-from ...support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+from quorate.checkers.code.stages import CampaignStage, stages_named
+from quorate.reports.judged import CiVerdict, JobResult
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+
 from ..catalog.built_in import is_built_in
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest, load

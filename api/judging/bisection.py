@@ -6,10 +6,10 @@ import itertools
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 
-from ...support.omissions import Omission, OmissionKind, as_limits
-from ...support.plurals import counted
-from ...support.results import Status, VerdictEnum
-from ...traces.trace import Outcome
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import Status, VerdictEnum
+from quorate.traces.trace import Outcome
 
 
 class BisectVerdict(VerdictEnum):

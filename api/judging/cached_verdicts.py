@@ -14,13 +14,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...checkers.result import CheckResult, Verdict
-from ...checkers.specs.assertions import TRAP_KINDS
-from ...checkers.specs.explorer.queries.structure import SpecDigests
-from ...checkers.specs.second_opinion.budgets import budget
-from ...reports.summaries import CheckSummary, RunInputs
-from ...support.files import write_whole
-from ...support.omissions import OmissionKind
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.checkers.specs.assertions import TRAP_KINDS
+from quorate.checkers.specs.explorer.queries.structure import SpecDigests
+from quorate.checkers.specs.second_opinion.budgets import budget
+from quorate.reports.summaries import CheckSummary, RunInputs
+from quorate.support.files import write_whole
+from quorate.support.omissions import OmissionKind
+
 from ..cache.entries import entry_key, read_entry, source_digest, write_entry
 from ..catalog.manifest import InstanceEntry
 from ..catalog.model import Model

@@ -5,19 +5,20 @@ from __future__ import annotations
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from ...checkers.code.places.locating import entered
-from ...language.base.sources import source_files
-from ...language.instance import Instance
-from ...support.omissions import SourceLine
-from ...traces.display.events import infer_event
-from ...traces.trace import Trace
+from quorate.checkers.code.places.locating import entered
+from quorate.language.base.sources import source_files
+from quorate.language.instance import Instance
+from quorate.support.omissions import SourceLine
+from quorate.traces.display.events import infer_event
+from quorate.traces.trace import Trace
+
 from ..catalog.locations import relative
 from ..catalog.model import Model
 from ..observer import running_user_code
 from ..running.causes import DivergenceCause, locator_of
 
 if TYPE_CHECKING:
-    from ...checkers.code.interleaving import Interleaving
+    from quorate.checkers.code.interleaving import Interleaving
 
 _MOST = 12
 """Maximum functions per step, to keep reports readable."""

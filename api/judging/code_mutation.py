@@ -11,10 +11,15 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.code.modules import implementation_modules
-from ...checkers.code.mutation.checks import MutantCheck, MutantConformanceCheck, MutantReplayCheck
-from ...checkers.code.mutation.trials import MutationTarget, spec_modules
-from ...support.errors import UsageError
+from quorate.checkers.code.modules import implementation_modules
+from quorate.checkers.code.mutation.checks import (
+    MutantCheck,
+    MutantConformanceCheck,
+    MutantReplayCheck,
+)
+from quorate.checkers.code.mutation.trials import MutationTarget, spec_modules
+from quorate.support.errors import UsageError
+
 from ..catalog.built_in import CODE_PACKAGES, CORPUS
 from ..catalog.flaws import corpus_file
 from ..catalog.loading import split

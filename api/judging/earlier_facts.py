@@ -13,10 +13,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from ...language.base.diagnostics import SpecErrors
-from ...reports.changes import facts_of
-from ...support import programs
-from ...support.errors import UsageError
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.reports.changes import facts_of
+from quorate.support import programs
+from quorate.support.errors import UsageError
+
 from ..calls import api_function
 from ..catalog.configuration import CiConfiguration, configured, manifests_of
 from ..catalog.locations import relative

@@ -10,28 +10,35 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.stages import CampaignCounts, CampaignStage
-from ...checkers.errors import SpecProblem
-from ...checkers.result import Verdict
-from ...checkers.specs.second_opinion.budgets import budget
-from ...harness.adapter import Control
-from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
-from ...harness.nodes.events import NodeSystem
-from ...harness.outside import stall_doubts
-from ...harness.replay import ReplayResult, omitting
-from ...harness.servers.leases import without_setup
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...language.ir.capacity import CapacityLimitReached
-from ...reports.judged import CiVerdict, JobResult
-from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
-from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
-from ...support.plurals import counted
-from ...support.results import Status, TestedCode
-from ...support.stalls import WorkerStalled
-from ...traces.itf.document import ItfDocument
-from ...traces.trace import Outcome, Trace
+from quorate.checkers.code.stages import CampaignCounts, CampaignStage
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.second_opinion.budgets import budget
+from quorate.harness.adapter import Control
+from quorate.harness.judgement import (
+    CodeGrade,
+    ReplayVerdict,
+    has_mistake,
+    judge_replay,
+    of_correct,
+)
+from quorate.harness.nodes.events import NodeSystem
+from quorate.harness.outside import stall_doubts
+from quorate.harness.replay import ReplayResult, omitting
+from quorate.harness.servers.leases import without_setup
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.reports.judged import CiVerdict, JobResult
+from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
+from quorate.support.plurals import counted
+from quorate.support.results import Status, TestedCode
+from quorate.support.stalls import WorkerStalled
+from quorate.traces.itf.document import ItfDocument
+from quorate.traces.trace import Outcome, Trace
+
 from ..cache.entries import code_key, read_entry, source_digest, write_entry
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest

@@ -9,13 +9,14 @@ from dataclasses import dataclass, field
 from itertools import combinations, islice
 from typing import Any
 
-from ...checkers.code.validation import Validation, Verdict
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...support.errors import UsageError
-from ...support.limits import Deadline, LimitReached
-from ...traces.claims.disabled import FalseGuard, guards_of
-from ...traces.trace import Setting, stored
+from quorate.checkers.code.validation import Validation, Verdict
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.traces.claims.disabled import FalseGuard, guards_of
+from quorate.traces.trace import Setting, stored
+
 from ..catalog.model import Model
 from ..catalog.settings import assignments
 from ..running.instances import for_log

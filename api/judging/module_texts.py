@@ -5,12 +5,13 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import replace
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...language.tlaplus.inspection.texts import comment_on, source_lines, text_at
-from ...language.tlaplus.instance import ModuleInstance
-from ...reports.contents import ModelAssumption, ProtocolReport, SpecGlossary
-from ...support.errors import UsageError
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.tlaplus.inspection.texts import comment_on, source_lines, text_at
+from quorate.language.tlaplus.instance import ModuleInstance
+from quorate.reports.contents import ModelAssumption, ProtocolReport, SpecGlossary
+from quorate.support.errors import UsageError
+
 from ..catalog.locations import relative
 from ..catalog.model import Model
 

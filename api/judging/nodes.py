@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from ...harness.nodes.events import NodeSystem
-from ...reports.judged import JobResult
-from ...reports.summaries import NodeSummary, NodeVerdict
-from ...traces.itf.document import ItfDocument, read_document
+from quorate.harness.nodes.events import NodeSystem
+from quorate.reports.judged import JobResult
+from quorate.reports.summaries import NodeSummary, NodeVerdict
+from quorate.traces.itf.document import ItfDocument, read_document
+
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command

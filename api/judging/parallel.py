@@ -15,13 +15,14 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
-from ...reports.judged import JobResult
-from ...support.errors import UsageError
-from ...support.limits import Deadline, Limit, LimitReached
-from ...support.plurals import counted
-from ...support.processes import FinishedTask, ProcessDied, ProcessPool
-from ...support.stalls import WorkerStalled
-from ...support.system import machine_memory
+from quorate.reports.judged import JobResult
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.plurals import counted
+from quorate.support.processes import FinishedTask, ProcessDied, ProcessPool
+from quorate.support.stalls import WorkerStalled
+from quorate.support.system import machine_memory
+
 from ..cache.entries import engine_version
 from ..catalog.imports import start_afresh
 from ..catalog.loading import is_file, split
@@ -115,17 +116,18 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
 @functools.cache
 def _prepare(*, code: bool) -> None:
     """Load the explorer once, and what tests of `code` need, so that forked workers inherit it."""
-    from ...checkers.specs.explorer import check  # noqa: F401
-    from ...checkers.specs.explorer.jit.cache import say_if_closed
-    from ...checkers.specs.explorer.jit.kernel_code import load_kernels
-    from ...language.compiler import translation  # noqa: F401
-    from ...traces import itf  # noqa: F401
+    from quorate.checkers.specs.explorer import check  # noqa: F401
+    from quorate.checkers.specs.explorer.jit.cache import say_if_closed
+    from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
+    from quorate.language.compiler import translation  # noqa: F401
+    from quorate.traces import itf  # noqa: F401
 
     if code:
         import numpy.ma  # noqa: F401 - `numpy.unique` imports it
 
-        from ...checkers.code.conformance import campaign  # noqa: F401
-        from ...checkers.code.places import unreached  # noqa: F401
+        from quorate.checkers.code.conformance import campaign  # noqa: F401
+        from quorate.checkers.code.places import unreached  # noqa: F401
+
         from ..running import small_instances  # noqa: F401
     say_if_closed()
     load_kernels(False)

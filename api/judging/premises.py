@@ -10,23 +10,24 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-from ...checkers.errors import SpecProblem
-from ...checkers.result import CheckResult, PropertyVerdict, Verdict
-from ...checkers.specs.cpython.search import PythonSearchLimits
-from ...checkers.specs.second_opinion.plain_search import search_under_cpython
-from ...language.base.diagnostics import SpecErrors
-from ...language.declare.assumptions import Assumption
-from ...language.declare.declarations import assume
-from ...language.declare.flaws import GENERATED
-from ...language.instance import Instance
-from ...language.ir.nodes import Kind
-from ...language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
-from ...language.spec import Spec
-from ...reports.contents import ModelAssumption, ReportedInstance, states
-from ...reports.counterexample import counterexample
-from ...support.annotations import annotations_of
-from ...support.errors import UsageError
-from ...support.limits import Deadline, LimitReached
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
+from quorate.checkers.specs.cpython.search import PythonSearchLimits
+from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.assumptions import Assumption
+from quorate.language.declare.declarations import assume
+from quorate.language.declare.flaws import GENERATED
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
+from quorate.language.spec import Spec
+from quorate.reports.contents import ModelAssumption, ReportedInstance, states
+from quorate.reports.counterexample import counterexample
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+
 from ..catalog.model import Model
 from ..catalog.registry import with_class
 from ..catalog.settings import assignments, resolve_settings
@@ -184,7 +185,7 @@ def _of_progress(
 def _without(
     model: Model, entry: str, assumption: ProgressAssumption, claims: list[str], limits: CheckLimits
 ) -> _Found:
-    from ...checkers.specs.explorer import explore_compiled
+    from quorate.checkers.specs.explorer import explore_compiled
 
     model = model.for_instance(entry)
     settings = resolve_settings(model, instance=entry)

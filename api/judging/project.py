@@ -9,18 +9,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...checkers.code.stages import stages_named
-from ...checkers.result import INTERRUPTED
-from ...reports.doubts import with_doubts_closed
-from ...reports.judged import JobResult
-from ...reports.summaries import FlawVerdict
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import OmissionKind
-from ...support.plurals import counted
-from ...support.processes import ProcessPool
-from ...support.suggestions import brief
-from ...support.system import usable_cores
+from quorate.checkers.code.stages import stages_named
+from quorate.checkers.result import INTERRUPTED
+from quorate.reports.doubts import with_doubts_closed
+from quorate.reports.judged import JobResult
+from quorate.reports.summaries import FlawVerdict
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.processes import ProcessPool
+from quorate.support.suggestions import brief
+from quorate.support.system import usable_cores
+
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..catalog.projects import is_strict

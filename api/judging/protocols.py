@@ -7,11 +7,12 @@ import os
 import time
 from collections.abc import Sequence
 
-from ...language.base.diagnostics import SpecErrors
-from ...reports.contents import ProtocolReport
-from ...reports.judged import JobResult
-from ...support.errors import UsageError
-from ...support.processes import ProcessDied, apart
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.reports.contents import ProtocolReport
+from quorate.reports.judged import JobResult
+from quorate.support.errors import UsageError
+from quorate.support.processes import ProcessDied, apart
+
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..observer import progress_meter

@@ -11,19 +11,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.interleaving.timeline import table_lines
-from ...checkers.errors import SpecProblem
-from ...checkers.result import PYTHON
-from ...checkers.specs.review.result import ReviewResult
-from ...harness.judgement import judge_replay, of_correct, same_end
-from ...harness.lockstep.session_run import BY_ENVIRONMENT
-from ...language import Spec
-from ...language.base.sources import class_file
-from ...language.instance import Instance
-from ...language.ir.capacity import CapacityLimitReached
-from ...language.ir.nodes import Kind
-from ...models import environment
-from ...reports.contents import (
+from quorate.checkers.code.interleaving.timeline import table_lines
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import PYTHON
+from quorate.checkers.specs.review.result import ReviewResult
+from quorate.harness.judgement import judge_replay, of_correct, same_end
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.language import Spec
+from quorate.language.base.sources import class_file
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.language.ir.nodes import Kind
+from quorate.models import environment
+from quorate.reports.contents import (
     ConformanceRow,
     FaultDescription,
     FlawDescription,
@@ -32,23 +32,24 @@ from ...reports.contents import (
     SpecGlossary,
     UnreachedFlaw,
 )
-from ...reports.counterexample import CounterexampleView, counterexample, run_of_nodes
-from ...reports.implementations import implementations, instances
-from ...reports.judged import CiVerdict, JobResult
-from ...reports.listing import CoverageListing, listing
-from ...reports.summaries import ConformanceSummary, NodeSummary
-from ...support.errors import UsageError
-from ...support.omissions import OmissionKind, bug_phrase, sentences
-from ...support.plurals import counted
-from ...traces.display.glossary import (
+from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
+from quorate.reports.implementations import implementations, instances
+from quorate.reports.judged import CiVerdict, JobResult
+from quorate.reports.listing import CoverageListing, listing
+from quorate.reports.summaries import ConformanceSummary, NodeSummary
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind, bug_phrase, sentences
+from quorate.support.plurals import counted
+from quorate.traces.display.glossary import (
     attribute_meanings,
     record_meanings,
     step_kinds,
     step_meanings,
     summary,
 )
-from ...traces.display.statements import statement_lines
-from ...traces.itf.document import ItfDocument
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.itf.document import ItfDocument
+
 from ..catalog.flaws import source_of, split_identifier
 from ..catalog.loading import split
 from ..catalog.locations import relative
@@ -148,7 +149,7 @@ def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> 
     names = [entry.name for entry in model.instances if entry.name in names and not entry.violates]
     if not (names and seconds):
         return None
-    from ...checkers.specs.review.engine import review
+    from quorate.checkers.specs.review.engine import review
 
     return review(subject_of(model, instances=names), time_limit=seconds)
 
@@ -372,7 +373,7 @@ def _listing(
     model: Model, instance: Instance, entry: str, effort: ReportLimits
 ) -> CoverageListing | None:
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
-    from ...checkers.specs.line_coverage import line_coverage
+    from quorate.checkers.specs.line_coverage import line_coverage
 
     if not (instance.compiled and effort.seconds):
         return None

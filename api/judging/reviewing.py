@@ -13,29 +13,30 @@ from functools import partial
 from itertools import product
 from typing import TYPE_CHECKING
 
-from ...checkers.code.stages import CampaignCounts
-from ...checkers.result import CheckResult
-from ...checkers.specs.review.inputs import (
+from quorate.checkers.code.stages import CampaignCounts
+from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.review.inputs import (
     TOGETHER,
     Parameters,
     ReviewedInstance,
     ReviewedModel,
     ReviewedParameter,
 )
-from ...language.base.diagnostics import SpecErrors
-from ...language.bound_parameters import SizeAttributes, size_attributes
-from ...language.cpython.reachable_code import nested
-from ...language.declare.members import DeclarationError, DeclarationErrors
-from ...language.evaluation.traps import ASSERTIONS
-from ...language.implicit_parameters import with_parameters
-from ...language.instance import Instance
-from ...language.schema.shape import shape_of
-from ...support.annotations import annotations_of
-from ...support.errors import UsageError
-from ...support.installation import ROOT
-from ...support.suggestions import unknown
-from ...traces.display.glossary import step_kinds
-from ...traces.trace import Setting, setting_text
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.bound_parameters import SizeAttributes, size_attributes
+from quorate.language.cpython.reachable_code import nested
+from quorate.language.declare.members import DeclarationError, DeclarationErrors
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.implicit_parameters import with_parameters
+from quorate.language.instance import Instance
+from quorate.language.schema.shape import shape_of
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
+from quorate.support.suggestions import unknown
+from quorate.traces.display.glossary import step_kinds
+from quorate.traces.trace import Setting, setting_text
+
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.model import Model
 from ..catalog.registry import extended, inherited_files
@@ -53,7 +54,7 @@ from ..running.instances import runnable, under_python
 from ..running.second_opinion import decided
 
 if TYPE_CHECKING:  # It brings LLVM along.
-    from ...checkers.specs.review.violations import CheckBudget
+    from quorate.checkers.specs.review.violations import CheckBudget
 
 _FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
 """The parameters with which Quorate's environment allows a fault, also those of a named part."""

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...support import programs
-from ...support.errors import UsageError
-from ...support.installation import PACKAGES, ROOT, TOOL_PACKAGES
+from quorate.support import programs
+from quorate.support.errors import UsageError
+from quorate.support.installation import PACKAGES, ROOT, TOOL_PACKAGES
 
 
 @dataclass(frozen=True)

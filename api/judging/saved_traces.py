@@ -7,14 +7,15 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from ...checkers.result import INTERRUPTED, Verdict
-from ...harness.repairs import shows_mistake
-from ...reports.judged import CiVerdict, JobResult
-from ...reports.summaries import FlawVerdict
-from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind
-from ...traces.itf.document import read_document
-from ...traces.trace import TraceMeta
+from quorate.checkers.result import INTERRUPTED, Verdict
+from quorate.harness.repairs import shows_mistake
+from quorate.reports.judged import CiVerdict, JobResult
+from quorate.reports.summaries import FlawVerdict
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.itf.document import read_document
+from quorate.traces.trace import TraceMeta
+
 from ..catalog.manifest import InstanceEntry, Manifest
 from ..catalog.named_code import model_reference
 from ..catalog.registry import spec_place

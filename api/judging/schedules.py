@@ -7,9 +7,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.interleaving import Interleaving, interleave
-from ...checkers.code.interleaving.result import SavedSchedule
-from ...support.omissions import Omission, OmissionKind
+from quorate.checkers.code.interleaving import Interleaving, interleave
+from quorate.checkers.code.interleaving.result import SavedSchedule
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..observer import doing, progress_meter
 
 RACE = "races"

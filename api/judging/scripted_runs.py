@@ -6,19 +6,20 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from ...checkers.errors import InternalDisagreement
-from ...checkers.specs.confirmation import TraceConfirmer
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...language.retries import growing
-from ...language.values.core import State
-from ...language.values.labels import Transition, Trap
-from ...support.errors import UsageError
-from ...support.limits import LimitReached
-from ...support.processes import apart
-from ...support.suggestions import unknown
-from ...traces.formatting import step_text
-from ...traces.trace import Trace, TraceError
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.specs.confirmation import TraceConfirmer
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.retries import growing
+from quorate.language.values.core import State
+from quorate.language.values.labels import Transition, Trap
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.processes import apart
+from quorate.support.suggestions import unknown
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Trace, TraceError
+
 from ..catalog.manifest import Manifest, RunEntry
 from ..catalog.model import Model
 from ..catalog.registry import from_manifest

@@ -7,18 +7,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.errors import SpecProblem
-from ...checkers.result import Verdict
-from ...checkers.specs.explorer.compiled import restricted_to
-from ...checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
-from ...checkers.specs.second_opinion.aliasing import may_differ
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...reports.judged import JobResult, PropertySource
-from ...reports.summaries import CheckSummary, RunInputs
-from ...support.errors import UsageError
-from ...support.omissions import SourceLine
-from ...traces.itf.document import ItfDocument
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer.compiled import restricted_to
+from quorate.checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
+from quorate.checkers.specs.second_opinion.aliasing import may_differ
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.reports.judged import JobResult, PropertySource
+from quorate.reports.summaries import CheckSummary, RunInputs
+from quorate.support.errors import UsageError
+from quorate.support.omissions import SourceLine
+from quorate.traces.itf.document import ItfDocument
+
 from ..cache.entries import source_digest
 from ..catalog.expectations import unmet_expectations
 from ..catalog.locations import actions, entry_in, relative

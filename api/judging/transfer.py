@@ -8,10 +8,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from ...reports.judged import JobResult
-from ...reports.summaries import CheckSummary
-from ...support.files import write_whole
-from ...traces.itf.document import document_of
+from quorate.reports.judged import JobResult
+from quorate.reports.summaries import CheckSummary
+from quorate.support.files import write_whole
+from quorate.traces.itf.document import document_of
 
 Texts = Mapping[Path, str]
 

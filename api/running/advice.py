@@ -13,17 +13,18 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from ...language.instance import Instance
-from ...support.memory import free_memory
-from ...traces.trace import stored
+from quorate.language.instance import Instance
+from quorate.support.memory import free_memory
+from quorate.traces.trace import stored
+
 from ..catalog.model import Model
 from ..catalog.registry import find
 from ..catalog.settings import CheckSettings
 from .instances import build
 
 if TYPE_CHECKING:
-    from ...checkers.specs.explorer.bfs.search import SearchProgress
-    from ...checkers.specs.explorer.jit.background import SubprocessCall
+    from quorate.checkers.specs.explorer.bfs.search import SearchProgress
+    from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 
 _SHARE = 0.04  # of the seconds of the search, for all trials
 _USUAL = 0.8  # seconds that a trial is expected to take
@@ -72,7 +73,7 @@ class SpeedupAdvisor:
             self._trial.give_up()
 
     def _symmetry(self) -> Iterator[str]:
-        from ...checkers.specs.explorer.forecast import symmetry_gain
+        from quorate.checkers.specs.explorer.forecast import symmetry_gain
 
         if not self._settings.symmetry:
             gain = symmetry_gain(self._instance, self._settings.properties)
@@ -89,7 +90,7 @@ class SpeedupAdvisor:
                 yield name, value - 1
 
     def _start(self, name: str, value: int) -> None:
-        from ...checkers.specs.explorer.jit.background import SubprocessCall
+        from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 
         settings = self._settings
         reduced = settings.symmetry or settings.partial_order
@@ -108,7 +109,7 @@ class SpeedupAdvisor:
 
 def trial(question: bytes) -> bytes:
     """The other process: a short search. Answers with its finished levels, and if they are all."""
-    from ...checkers.specs.explorer import explore_compiled
+    from quorate.checkers.specs.explorer import explore_compiled
 
     name, parameters, flaws, options = json.loads(question)
     with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print

@@ -6,23 +6,24 @@ from collections.abc import Iterator
 from dataclasses import asdict
 from typing import TYPE_CHECKING
 
-from ...checkers.code.stages import CampaignStage
-from ...reports.json_objects import Json
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
-from ...traces.display.contrasts import contrast
-from ...traces.display.statements import statement_lines
-from ...traces.formatting import step_text
-from ...traces.statements import statements_json
-from ...traces.trace import KeyedSteps, Outcome
+from quorate.checkers.code.stages import CampaignStage
+from quorate.reports.json_objects import Json
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.contrasts import contrast
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.formatting import step_text
+from quorate.traces.statements import statements_json
+from quorate.traces.trace import KeyedSteps, Outcome
+
 from ..catalog.settings import assignments
 from .causes import DivergenceCause
 from .conform import ConformanceReport
 
 if TYPE_CHECKING:
-    from ...checkers.code.conformance import Conformance, DivergenceGroup
-    from ...checkers.code.conformance.result import Divergence
-    from ...harness.replay import ReplayResult
+    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
+    from quorate.checkers.code.conformance.result import Divergence
+    from quorate.harness.replay import ReplayResult
 
 _TABLE = "the table shows only the lines where a task waits or ends"
 

@@ -7,19 +7,20 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from ...checkers.code.places.locating import DivergenceLocator, entered, path_like
-from ...checkers.code.places.ownership import ImplementationCode
-from ...harness.coroutines import strict_awaiting
-from ...harness.lockstep.line_tracing import LineTrace
-from ...harness.replay import follow
-from ...language.base.diagnostics import SpecErrors
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...language.values.labels import Trap
-from ...support.errors import UsageError
-from ...support.omissions import CodeLine as CodeLine
-from ...traces.statements import StatementRow
-from ...traces.trace import Trace, stored
+from quorate.checkers.code.places.locating import DivergenceLocator, entered, path_like
+from quorate.checkers.code.places.ownership import ImplementationCode
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.line_tracing import LineTrace
+from quorate.harness.replay import follow
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.omissions import CodeLine as CodeLine
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Trace, stored
+
 from ..catalog.model import Model
 from ..observer import running_user_code
 from .code_claims import ClaimBrokenByCode as ClaimBrokenByCode

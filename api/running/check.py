@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from ...checkers.result import PYTHON, SWARM, CheckResult
-from ...language.base.diagnostics import Code, UnusableSpec
-from ...language.instance import Instance
-from ...support.errors import UsageError
-from ...support.limits import Deadline
+from quorate.checkers.result import PYTHON, SWARM, CheckResult
+from quorate.language.base.diagnostics import Code, UnusableSpec
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+
 from ..catalog.expectations import unmet_counts
 from ..catalog.manifest import InstanceEntry
 from ..catalog.model import Model

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...checkers.result import Verdict
-from ...support.plurals import counted
-from ...support.results import CommandResult
-from ...traces.trace import Trace
+from quorate.checkers.result import Verdict
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult
+from quorate.traces.trace import Trace
+
 from ..catalog.expectations import unmet_expectations
 from .results import CheckReport
 

@@ -6,22 +6,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from ...harness.judgement import has_mistake
-from ...harness.lockstep.derived import ShownStep, shown_steps, truth_by_history
-from ...harness.nodes.options import NodeOptions
-from ...harness.replay import ReplayResult
-from ...language.instance import Instance
-from ...language.observable import observable
-from ...language.semantics import ObservableSemantics
-from ...language.values.core import State
-from ...language.values.labels import Trap
-from ...reports.findings import code_violates
-from ...reports.json_objects import Json
-from ...support.plurals import counted
-from ...traces.differences import changed_values, state_differences, visible_variables
-from ...traces.display.glossary import summary
-from ...traces.partial_states import IGNORE, Named
-from ...traces.trace import Outcome, Trace
+from quorate.harness.judgement import has_mistake
+from quorate.harness.lockstep.derived import ShownStep, shown_steps, truth_by_history
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.replay import ReplayResult
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.reports.findings import code_violates
+from quorate.reports.json_objects import Json
+from quorate.support.plurals import counted
+from quorate.traces.differences import changed_values, state_differences, visible_variables
+from quorate.traces.display.glossary import summary
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Outcome, Trace
+
 from ..catalog.model import Model
 
 _WAY_ON = (

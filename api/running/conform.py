@@ -12,23 +12,24 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from ...checkers.code.stages import CampaignStage
-from ...checkers.result import SecondOpinion
-from ...checkers.specs.string_coverage import untried_in
-from ...harness.adapter import Adapter, Control, KeyedAdapter
-from ...harness.event_loop.schedule import LOST_ANSWER
-from ...language.base.diagnostics import SpecErrors
-from ...reports.json_objects import Json, conformance_json
-from ...reports.summaries import ConformanceSummary, DivergenceSummary
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import Omission, OmissionKind, as_limits
-from ...support.results import Status
-from ...support.suggestions import unknown
-from ...support.system import usable_cores
-from ...traces.formatting import step_text
-from ...traces.statements import StatementRow
-from ...traces.trace import Outcome, Setting
+from quorate.checkers.code.stages import CampaignStage
+from quorate.checkers.result import SecondOpinion
+from quorate.checkers.specs.string_coverage import untried_in
+from quorate.harness.adapter import Adapter, Control, KeyedAdapter
+from quorate.harness.event_loop.schedule import LOST_ANSWER
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.reports.json_objects import Json, conformance_json
+from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.results import Status
+from quorate.support.suggestions import unknown
+from quorate.support.system import usable_cores
+from quorate.traces.formatting import step_text
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Outcome, Setting
+
 from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
@@ -47,10 +48,11 @@ from .saving import file_name, save
 from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
-    from ...checkers.code.conformance import Conformance, DivergenceGroup
-    from ...checkers.code.conformance.campaign import CampaignResult, InstanceFamily
-    from ...checkers.code.interleaving import Interleaving
-    from ...language.instance import Instance
+    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
+    from quorate.checkers.code.conformance.campaign import CampaignResult, InstanceFamily
+    from quorate.checkers.code.interleaving import Interleaving
+    from quorate.language.instance import Instance
+
     from .small_instances import ChosenInstance
 
 ENGINE = "conform"
@@ -363,10 +365,11 @@ def _saved_doubt(
 def _campaign(
     model: Model, settings: CheckSettings, asked: ConformRequest, progress: ProgressMeter
 ) -> tuple[list[ChosenInstance], CampaignResult]:
-    from ...checkers.code.conformance import CoverageGoal
-    from ...checkers.code.conformance.campaign import run_campaign
-    from ...checkers.code.conformance.engine import ConformanceOptions
-    from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
+    from quorate.checkers.code.conformance import CoverageGoal
+    from quorate.checkers.code.conformance.campaign import run_campaign
+    from quorate.checkers.code.conformance.engine import ConformanceOptions
+    from quorate.checkers.code.places.unreached import FunctionRecorder, recording_functions
+
     from .small_instances import InstanceChooser
 
     kinds = [goal.value for goal in CoverageGoal]
@@ -427,15 +430,15 @@ def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
 
 
 def _threshold(adapter: ModuleType) -> int:
-    from ...checkers.code.conformance.larger.thresholds import threshold_of
-    from ...checkers.code.modules import implementation_modules
+    from quorate.checkers.code.conformance.larger.thresholds import threshold_of
+    from quorate.checkers.code.modules import implementation_modules
 
     return threshold_of(implementation_modules(adapter))
 
 
 def _second_key(adapter: ModuleType) -> list[Omission]:
     """The limit of an adapter that seems to follow one of many keys."""
-    from ...checkers.code.conformance.larger.keys.constants import followed_key
+    from quorate.checkers.code.conformance.larger.keys.constants import followed_key
 
     key = followed_key(adapter)
     return [OmissionKind.ONE_KEY.of(f"`{key}`")] if key else []
@@ -443,7 +446,7 @@ def _second_key(adapter: ModuleType) -> list[Omission]:
 
 def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
     """The spec in any size. It must keep the claims that all small instances make."""
-    from ...checkers.code.conformance.campaign import InstanceFamily
+    from quorate.checkers.code.conformance.campaign import InstanceFamily
 
     instances = [small.explored.graph.instance for small in chosen]
     flaws = chosen[0].settings.flaws
@@ -482,7 +485,7 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 
     A declared size stays: a step that overfills it is one that the code must refuse.
     """
-    from ...language.bound_parameters import bound_names
+    from quorate.language.bound_parameters import bound_names
 
     if (sizes := instance.declared_sizes()) is not None:
         raised = {name: 2 * instance.parameters[name] + 1 for name in sizes.names.in_guards}

@@ -7,17 +7,18 @@ from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
-from ...checkers.errors import SpecProblem
-from ...checkers.result import (
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import (
     PYTHON,
     CheckResult,
 )
-from ...checkers.specs.second_opinion.budgets import budget
-from ...checkers.specs.second_opinion.direct_calls import unproved
-from ...checkers.specs.second_opinion.processes import BackgroundCoroutineCheck, variant_after
-from ...language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
-from ...language.instance import Instance
-from ...traces.trace import TraceMeta
+from quorate.checkers.specs.second_opinion.budgets import budget
+from quorate.checkers.specs.second_opinion.direct_calls import unproved
+from quorate.checkers.specs.second_opinion.processes import BackgroundCoroutineCheck, variant_after
+from quorate.language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
+from quorate.language.instance import Instance
+from quorate.traces.trace import TraceMeta
+
 from ..catalog.model import Model
 from ..catalog.registry import with_class
 from ..catalog.settings import CheckSettings
@@ -122,6 +123,6 @@ def _variant_like(model: Model, instance: Instance) -> Model:
 
 
 def _unwinding(model: Model, *, cursors: bool = False) -> Model:
-    from ...language.process.unwinding import unwinding
+    from quorate.language.process.unwinding import unwinding
 
     return with_class(model, unwinding(model.spec, cursors=cursors))

@@ -10,19 +10,20 @@ from math import ceil
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from ...checkers.result import PYTHON, SWARM, CheckResult, SymmetryObstacle
-from ...checkers.specs.second_opinion.entry_points import engine_alone
-from ...language.base.diagnostics import CompilerObstacle
-from ...language.instance import Instance
-from ...language.ir.capacity import Key
-from ...language.ir.nodes import PropertyKind, TrapKind
-from ...language.obstacles import obstacle_lines
-from ...language.outline import SLOWER
-from ...language.translated import TranslatableInstance
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import OmissionKind
-from ...support.suggestions import unknown
+from quorate.checkers.result import PYTHON, SWARM, CheckResult, SymmetryObstacle
+from quorate.checkers.specs.second_opinion.entry_points import engine_alone
+from quorate.language.base.diagnostics import CompilerObstacle
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import Key
+from quorate.language.ir.nodes import PropertyKind, TrapKind
+from quorate.language.obstacles import obstacle_lines
+from quorate.language.outline import SLOWER
+from quorate.language.translated import TranslatableInstance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.suggestions import unknown
+
 from ..catalog.manifest import DEADLOCK
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
@@ -31,7 +32,7 @@ from .advice import SpeedupAdvisor
 from .instances import build, implementation, under_python
 
 if TYPE_CHECKING:
-    from ...checkers.specs.cpython.search import CPythonStateSearch
+    from quorate.checkers.specs.cpython.search import CPythonStateSearch
 
 _LONG_SEARCH = 3.0  # seconds
 _UNASKED = 60.0
@@ -197,7 +198,7 @@ _Engine = Callable[[_EngineInputs], CheckResult]
 
 
 def _explore(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.explorer import explore_compiled
+    from quorate.checkers.specs.explorer import explore_compiled
 
     advice = SpeedupAdvisor(job.model, job.instance, job.settings)
     stage = "compiling the spec"
@@ -227,8 +228,8 @@ def _explore(job: _EngineInputs) -> CheckResult:
 
 
 def _python(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.cpython.search import PythonSearchLimits as Budget
-    from ...checkers.specs.second_opinion.plain_search import search_under_cpython
+    from quorate.checkers.specs.cpython.search import PythonSearchLimits as Budget
+    from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
 
     limits = job.limits
     if limits.at_random:
@@ -263,9 +264,9 @@ def _swarm(job: _EngineInputs) -> CheckResult:
 
 
 def _one_swarm(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.stateful.swarm.limits import DEPTH, SECONDS, SwarmLimits
-    from ...checkers.specs.stateful.swarm.plain import swarm_under_cpython
-    from ...checkers.specs.stateful.swarm.search import swarm
+    from quorate.checkers.specs.stateful.swarm.limits import DEPTH, SECONDS, SwarmLimits
+    from quorate.checkers.specs.stateful.swarm.plain import swarm_under_cpython
+    from quorate.checkers.specs.stateful.swarm.search import swarm
 
     limits = job.limits
     budget = SwarmLimits(
@@ -284,8 +285,8 @@ def _stateful(job: _EngineInputs) -> CheckResult:
 
 
 def _guided(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.stateful.findings import ImplementationUnderTest
-    from ...checkers.specs.stateful.search import RandomSearchLimits, search
+    from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
+    from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 
     limits = job.limits
     against = None
@@ -330,7 +331,7 @@ def _simulate(job: _EngineInputs) -> CheckResult:
 
 
 def _walk(job: _EngineInputs) -> CheckResult:
-    from ...checkers.code.simulation import walk
+    from quorate.checkers.code.simulation import walk
 
     return engine_alone(walk)(
         job.instance,
@@ -349,7 +350,8 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
             simulation = "parallel simulation needs --against or --seeds"
             raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
         return search(job)
-    from ...support.processes import ProcessPool
+    from quorate.support.processes import ProcessPool
+
     from .pools import pool_for_check
     from .searches import MultiSeedSearch
 
@@ -399,7 +401,7 @@ def _with_seed(
     else:
         instance = under_python(model, settings.parameters, settings.flaws)
     if compiled and isinstance(instance, TranslatableInstance):
-        from ...checkers.specs.translated.cache import NoTranslations
+        from quorate.checkers.specs.translated.cache import NoTranslations
 
         translator = instance.translator(settings.properties, NoTranslations())
         instance = translator.restored(capacities)
@@ -409,7 +411,7 @@ def _with_seed(
 
 
 def _bmc(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.symbolic.bmc import search
+    from quorate.checkers.specs.symbolic.bmc import search
 
     return engine_alone(search)(
         job.instance,
@@ -422,7 +424,7 @@ def _bmc(job: _EngineInputs) -> CheckResult:
 
 
 def _induction(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.symbolic.induction import prove
+    from quorate.checkers.specs.symbolic.induction import prove
 
     named = job.named
     return engine_alone(prove)(
@@ -437,8 +439,8 @@ def _induction(job: _EngineInputs) -> CheckResult:
 
 def _prove(job: _EngineInputs) -> CheckResult:
     """The prover compares instances of several sizes to find the terms that depend on a size."""
-    from ...checkers.specs.assertions import asserts
-    from ...checkers.specs.symbolic.prove.engine import prove
+    from quorate.checkers.specs.assertions import asserts
+    from quorate.checkers.specs.symbolic.prove.engine import prove
 
     model = job.model
     settings = job.settings

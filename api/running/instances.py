@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness.adapter import Adapter
-from ...harness.nodes.events import NodeSystem
-from ...language.base.diagnostics import SpecErrors
-from ...language.cpython_fallback import NotCompiled
-from ...language.instance import Instance, instantiate
-from ...support.errors import UsageError
-from ...traces.trace import Setting, stored
+from quorate.harness.adapter import Adapter
+from quorate.harness.nodes.events import NodeSystem
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.cpython_fallback import NotCompiled
+from quorate.language.instance import Instance, instantiate
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting, stored
+
 from ..catalog.model import Model
 from ..catalog.settings import typed_parameters
 from ..observer import doing, running_user_code

@@ -6,15 +6,16 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from ...checkers.code.lifting.chain import RefinementChain, refinements_to
-from ...checkers.code.lifting.engine import TraceLifter
-from ...harness.replay import replay
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...support.errors import UsageError
-from ...support.suggestions import unknown
-from ...traces.claims.lifted import LiftedTrace
-from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
+from quorate.checkers.code.lifting.chain import RefinementChain, refinements_to
+from quorate.checkers.code.lifting.engine import TraceLifter
+from quorate.harness.replay import replay
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
+from quorate.traces.claims.lifted import LiftedTrace
+from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta, stored
+
 from ..catalog.loading import is_file
 from ..catalog.manifest import ManifestError, RefiningCodeEntry
 from ..catalog.model import Model

@@ -12,31 +12,32 @@ from pathlib import Path
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from ...checkers.errors import SpecProblem
-from ...checkers.specs.measure import units
-from ...checkers.specs.measure.dependencies import AvailabilityDiagram
-from ...checkers.specs.measure.figures import (
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.specs.measure import units
+from quorate.checkers.specs.measure.dependencies import AvailabilityDiagram
+from quorate.checkers.specs.measure.figures import (
     MarkovQuery,
     MarkovResult,
     MetricValue,
     method_of,
     property_of,
 )
-from ...checkers.specs.measure.rates import RateRule, RateTables, rate_rule
-from ...checkers.specs.string_coverage import untried_in
-from ...language import witness
-from ...language.base.diagnostics import SpecErrors
-from ...language.base.kinds import Kind
-from ...language.cpython.program import attributes_of
-from ...language.declare.declarations import mark_of
-from ...language.spec import Spec
-from ...reports.measures import MarkovReport, RateReading, SweepPoint
-from ...support.annotations import annotations_of
-from ...support.errors import FileError, UsageError
-from ...support.limits import LimitReached
-from ...support.omissions import OmissionKind
-from ...support.suggestions import brief, unknown
-from ...support.toml import TomlEntry, parse, text_of
+from quorate.checkers.specs.measure.rates import RateRule, RateTables, rate_rule
+from quorate.checkers.specs.string_coverage import untried_in
+from quorate.language import witness
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import Kind
+from quorate.language.cpython.program import attributes_of
+from quorate.language.declare.declarations import mark_of
+from quorate.language.spec import Spec
+from quorate.reports.measures import MarkovReport, RateReading, SweepPoint
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import FileError, UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.omissions import OmissionKind
+from quorate.support.suggestions import brief, unknown
+from quorate.support.toml import TomlEntry, parse, text_of
+
 from ..catalog.locations import located
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.model import Model
@@ -50,7 +51,7 @@ from .coroutines import past_finally
 from .second_opinion import confirmed_instance, remarks_on
 
 if TYPE_CHECKING:  # it needs SciPy
-    from ...checkers.specs.measure.chain import MarkovChain
+    from quorate.checkers.specs.measure.chain import MarkovChain
 
 RateSource = Path | TomlEntry
 """A file of rates, or the tables that one would have."""
@@ -238,7 +239,7 @@ def _measured(
 ) -> MarkovResult:
     if importlib.util.find_spec("scipy") is None:
         raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
-    from ...checkers.specs.measure.engine import MarkovAnalysisOptions, measure
+    from quorate.checkers.specs.measure.engine import MarkovAnalysisOptions, measure
 
     export = limits.export
     on_chain = (lambda chain: export(chain, question)) if export else None

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ...checkers.result import CheckResult, Verdict
-from ...language.declare.members import node_class_of
-from ...support.omissions import Omission, OmissionKind
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.language.declare.members import node_class_of
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..catalog.model import Model
 
 PITFALLS = OmissionKind.HARMLESS_FLAW, OmissionKind.SHARED_NODE_CLASS, OmissionKind.OTHER_COUNTS

@@ -7,11 +7,12 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from ...support.errors import UsageError
-from ...support.processes import ProcessPool
-from ...support.ray.connection import connect
-from ...support.ray.file_transfer import is_quorate_file
-from ...support.ray.pool import pool_on
+from quorate.support.errors import UsageError
+from quorate.support.processes import ProcessPool
+from quorate.support.ray.connection import connect
+from quorate.support.ray.file_transfer import is_quorate_file
+from quorate.support.ray.pool import pool_on
+
 from ..catalog.loading import project_root
 from ..catalog.manifest import Manifest
 from ..catalog.model import Model

@@ -9,24 +9,25 @@ from functools import cached_property
 from itertools import chain
 from pathlib import Path
 
-from ...checkers.code.lifting.engine import TraceLifter
-from ...harness import outside
-from ...harness.adapter import Adapter, Control
-from ...harness.flaws import STUCK, FlawTester, lacks
-from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
-from ...harness.repairs import RepairTester, is_repaired, shows_mistake
-from ...harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...reports.summaries import ReplaySummary
-from ...support.errors import UsageError
-from ...support.results import Status
-from ...traces import itf
-from ...traces.claims.lifted import LiftedTrace
-from ...traces.formatting import step_text
-from ...traces.itf.document import ItfDocument, read_document
-from ...traces.itf.retaking import lacks_variables, needs_retaking, retaken
-from ...traces.trace import Outcome, Trace, TraceError, stored
+from quorate.checkers.code.lifting.engine import TraceLifter
+from quorate.harness import outside
+from quorate.harness.adapter import Adapter, Control
+from quorate.harness.flaws import STUCK, FlawTester, lacks
+from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
+from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
+from quorate.harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.reports.summaries import ReplaySummary
+from quorate.support.errors import UsageError
+from quorate.support.results import Status
+from quorate.traces import itf
+from quorate.traces.claims.lifted import LiftedTrace
+from quorate.traces.formatting import step_text
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.itf.retaking import lacks_variables, needs_retaking, retaken
+from quorate.traces.trace import Outcome, Trace, TraceError, stored
+
 from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.model import Model
@@ -255,7 +256,7 @@ def _correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
 
 def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Take the saved steps of several keys, if the spec still has the trace."""
-    from ...checkers.code.conformance.larger.keys.search import replayed
+    from quorate.checkers.code.conformance.larger.keys.search import replayed
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
@@ -265,8 +266,8 @@ def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) ->
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from ...checkers.code.conformance.overlap import tester_of
-    from ...checkers.code.interleaving.result import SavedSchedule
+    from quorate.checkers.code.conformance.overlap import tester_of
+    from quorate.checkers.code.interleaving.result import SavedSchedule
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:

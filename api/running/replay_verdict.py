@@ -9,16 +9,17 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ...checkers.result import INTERRUPTED
-from ...harness.judgement import CodeGrade, ReplayVerdict
-from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ...reports.json_objects import Json, nodes_json, replay_json
-from ...reports.summaries import NodeSummary, ReplaySummary
-from ...support.omissions import Omission, within
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status, gravest
-from ...traces.formatting import step_text
-from ...traces.trace import Outcome
+from quorate.checkers.result import INTERRUPTED
+from quorate.harness.judgement import CodeGrade, ReplayVerdict
+from quorate.harness.replay import IMPLEMENTATION, PARTED, ReplayResult
+from quorate.reports.json_objects import Json, nodes_json, replay_json
+from quorate.reports.summaries import NodeSummary, ReplaySummary
+from quorate.support.omissions import Omission, within
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status, gravest
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Outcome
+
 from ..spec_errors import SpecErrorEntry
 from .code_claims import ClaimsInCode, claims_after
 from .instances import CORRECT

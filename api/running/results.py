@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from ...checkers.result import (
+from quorate.checkers.result import (
     PYTHON,
     SWARM,
     CheckResult,
@@ -20,16 +20,17 @@ from ...checkers.result import (
     Verdict,
     Violation,
 )
-from ...language.declare.temporal import left_out_of
-from ...language.instance import Instance
-from ...language.ir.nodes import PropertyKind
-from ...language.progress import progress_assumptions
-from ...reports.json_objects import Json, check_json
-from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
-from ...support.omissions import Omission, OmissionKind, as_limits
-from ...support.version import VERSION
-from ...traces.claims.explanation import explain_violation
-from ...traces.trace import Setting, Trace
+from quorate.language.declare.temporal import left_out_of
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.progress import progress_assumptions
+from quorate.reports.json_objects import Json, check_json
+from quorate.reports.summaries import CheckSummary, RunInputs, ViolationSummary
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.version import VERSION
+from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.trace import Setting, Trace
+
 from ..catalog.locations import located
 from ..catalog.manifest import DEADLOCK
 from ..catalog.model import Model

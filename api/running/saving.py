@@ -9,9 +9,10 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ...support.errors import UsageError
-from ...traces.itf.document import ItfDocument, document_of
-from ...traces.trace import Setting, Trace, setting_text
+from quorate.support.errors import UsageError
+from quorate.traces.itf.document import ItfDocument, document_of
+from quorate.traces.trace import Setting, Trace, setting_text
+
 from ..catalog.loading import split_module
 from ..catalog.manifest import InstanceEntry
 from ..catalog.model import Model
@@ -21,7 +22,7 @@ from ..observer import notify
 from .engines import EXPLORE
 
 if TYPE_CHECKING:
-    from ...language.instance import Instance
+    from quorate.language.instance import Instance
 
 SUFFIX = ".itf.json"
 MOST_BYTES = 200
@@ -38,7 +39,7 @@ def save(
 
     A failure does not stop the other writes and leaves no empty folder.
     """
-    from ...traces import itf
+    from quorate.traces import itf
 
     if not traces:
         return {}, ""
@@ -67,7 +68,7 @@ def save(
 
 def in_memory(trace: Trace, instance: Instance) -> ItfDocument:
     """A counterexample that could not be saved, in a form that another process can replay."""
-    from ...traces import itf
+    from quorate.traces import itf
 
     return document_of(itf.encode(trace, instance.ir, instance.universe), "(not saved)")
 

@@ -9,7 +9,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ...checkers.result import (
+from quorate.checkers.result import (
     INTERRUPTED,
     WITNESSES_REACHED,
     CheckResult,
@@ -17,11 +17,11 @@ from ...checkers.result import (
     RandomSearchCoverage,
     Verdict,
 )
-from ...checkers.specs.stateful.coverage import never_taken, poor_sample
-from ...support.errors import UsageError
-from ...support.omissions import OmissionKind
-from ...support.plurals import counted
-from ...support.processes import ProcessDied, ProcessPool
+from quorate.checkers.specs.stateful.coverage import never_taken, poor_sample
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.processes import ProcessDied, ProcessPool
 
 _SLOWER = 20
 """Times the worker's seconds that this machine gets to find a violation again."""

@@ -8,30 +8,31 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
-from ...checkers.errors import CheckpointOfOtherCode, InternalDisagreement
-from ...checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion, Verdict
-from ...checkers.specs.confirmed_instances import (
+from quorate.checkers.errors import CheckpointOfOtherCode, InternalDisagreement
+from quorate.checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion, Verdict
+from quorate.checkers.specs.confirmed_instances import (
     confirmed_or_uncompiled,
     opinion_on,
     search_for_store,
 )
-from ...checkers.specs.second_opinion.aliasing import (
+from quorate.checkers.specs.second_opinion.aliasing import (
     may_differ,
     proof_and_store,
     result_and_store,
 )
-from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
-from ...checkers.specs.second_opinion.budgets import SHORT_SEARCH, budget
-from ...checkers.specs.second_opinion.direct_calls import unproved
-from ...language.base.diagnostics import Code, SpecErrors
-from ...language.evaluation.traps import PAIR_ORDER
-from ...language.instance import Instance
-from ...language.obstacles import obstacles_of
-from ...language.outline import SLOWER
-from ...language.values.labels import Trap
-from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind
-from ...traces.trace import Trace, stored
+from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
+from quorate.checkers.specs.second_opinion.budgets import SHORT_SEARCH, budget
+from quorate.checkers.specs.second_opinion.direct_calls import unproved
+from quorate.language.base.diagnostics import Code, SpecErrors
+from quorate.language.evaluation.traps import PAIR_ORDER
+from quorate.language.instance import Instance
+from quorate.language.obstacles import obstacles_of
+from quorate.language.outline import SLOWER
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.trace import Trace, stored
+
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings

@@ -8,14 +8,15 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...checkers.code.histories import HistoryResult, check_history
-from ...checkers.code.simulation import InvariantMonitor
-from ...checkers.result import Verdict
-from ...harness.adapter import Adapter
-from ...harness.simulation import LINEARIZABLE, SimulationResult, simulate
-from ...language.instance import Instance
-from ...support.errors import UsageError
-from ...support.processes import ProcessDied, ProcessPool
+from quorate.checkers.code.histories import HistoryResult, check_history
+from quorate.checkers.code.simulation import InvariantMonitor
+from quorate.checkers.result import Verdict
+from quorate.harness.adapter import Adapter
+from quorate.harness.simulation import LINEARIZABLE, SimulationResult, simulate
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.processes import ProcessDied, ProcessPool
+
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
 from .instances import build

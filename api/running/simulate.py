@@ -11,8 +11,8 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...checkers.code.simulation import InvariantMonitor, MatchedSpecRun, follow, tightened
-from ...checkers.result import (
+from quorate.checkers.code.simulation import InvariantMonitor, MatchedSpecRun, follow, tightened
+from quorate.checkers.result import (
     INTERRUPTED,
     CheckResult,
     PropertyVerdict,
@@ -20,9 +20,9 @@ from ...checkers.result import (
     Violation,
     of_random_runs,
 )
-from ...checkers.specs.assertions import asserts, require_start
-from ...harness.adapter import Adapter
-from ...harness.simulation import (
+from quorate.checkers.specs.assertions import asserts, require_start
+from quorate.harness.adapter import Adapter
+from quorate.harness.simulation import (
     LINEARIZABLE,
     RAISES,
     SETTLES,
@@ -33,13 +33,14 @@ from ...harness.simulation import (
     session_of,
     settles,
 )
-from ...language.instance import Instance
-from ...support.errors import UsageError
-from ...support.omissions import Omission, OmissionKind
-from ...support.plurals import counted
-from ...support.processes import ProcessPool
-from ...support.system import peak_memory
-from ...traces.trace import Trace, stored
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.processes import ProcessPool
+from quorate.support.system import peak_memory
+from quorate.traces.trace import Trace, stored
+
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build

@@ -6,17 +6,18 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from ...checkers.code.conformance.engine import ExploredInstance, explore
-from ...checkers.code.stages import CampaignCounts
-from ...checkers.errors import SpecProblem
-from ...checkers.result import SecondOpinion
-from ...checkers.specs.explorer.bfs.search import SearchEnd
-from ...language.base.diagnostics import SpecErrors
-from ...language.bound_parameters import bound_names
-from ...language.ir.capacity import CapacityLimitReached
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.omissions import Omission, OmissionKind
+from quorate.checkers.code.conformance.engine import ExploredInstance, explore
+from quorate.checkers.code.stages import CampaignCounts
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import SecondOpinion
+from quorate.checkers.specs.explorer.bfs.search import SearchEnd
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.bound_parameters import bound_names
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, assignments, resolve_settings, with_defaults

@@ -20,8 +20,8 @@ from typing import Any
 
 from numba import cfunc, int64, njit, types, uint64
 
-from ...checkers.specs.explorer.kernels.hashing import mix, unmix
-from ...checkers.specs.explorer.kernels.intrinsics import (
+from quorate.checkers.specs.explorer.kernels.hashing import mix, unmix
+from quorate.checkers.specs.explorer.kernels.intrinsics import (
     count_ones,
     high_product,
     load,
@@ -32,7 +32,7 @@ from ...checkers.specs.explorer.kernels.intrinsics import (
     signed,
     store,
 )
-from ...checkers.specs.explorer.threads.memory import MemoryRegion
+from quorate.checkers.specs.explorer.threads.memory import MemoryRegion
 
 _BATCH = 1024
 _AHEAD = 24

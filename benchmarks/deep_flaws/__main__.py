@@ -14,10 +14,11 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 
-from ...api.running.instances import build
-from ...language.base.diagnostics import SpecErrors
-from ...support.errors import UsageError
-from ...support.limits import LimitReached
+from quorate.api.running.instances import build
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+
 from ..tlc import HOW, tlc_command
 from .cases import FlawCase, flaw_cases
 from .engines import FAILED, Outcome, by_quorate, by_tlc

@@ -7,13 +7,13 @@ import zlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...api.catalog.manifest import InstanceEntry
-from ...api.catalog.model import Model
-from ...api.catalog.registry import find, manifests
-from ...api.catalog.settings import CheckSettings, resolve_settings, with_defaults
-from ...api.judging.reviewing import accepts
-from ...language.bound_parameters import size_attributes
-from ...language.ir.nodes import PropertyKind
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find, manifests
+from quorate.api.catalog.settings import CheckSettings, resolve_settings, with_defaults
+from quorate.api.judging.reviewing import accepts
+from quorate.language.bound_parameters import size_attributes
+from quorate.language.ir.nodes import PropertyKind
 
 _PER_NODE = "max_messages", "control_max_messages", "max_pre_votes", "max_joins", "numbers"
 """Bounds that have to grow with the nodes, or no quorum could form."""

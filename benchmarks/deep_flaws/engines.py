@@ -15,19 +15,20 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import patch
 
-from ...checkers.result import SWARM
-from ...checkers.specs.stateful import long_runs
-from ...checkers.specs.stateful.findings import FailureShrinker
-from ...checkers.specs.stateful.search import RandomSearch, RandomSearchLimits
-from ...checkers.specs.stateful.stepper import BOUNDS, PropertyHit
-from ...checkers.specs.stateful.swarm.limits import SwarmLimits
-from ...checkers.specs.stateful.swarm.search import SwarmSearch
-from ...checkers.specs.stateful.walk import RandomWalk
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...language.tla.module import TlaModule, TlcChecks, write_module
-from ...support import limits
-from ...support.programs import SupervisedProcess
+from quorate.checkers.result import SWARM
+from quorate.checkers.specs.stateful import long_runs
+from quorate.checkers.specs.stateful.findings import FailureShrinker
+from quorate.checkers.specs.stateful.search import RandomSearch, RandomSearchLimits
+from quorate.checkers.specs.stateful.stepper import BOUNDS, PropertyHit
+from quorate.checkers.specs.stateful.swarm.limits import SwarmLimits
+from quorate.checkers.specs.stateful.swarm.search import SwarmSearch
+from quorate.checkers.specs.stateful.walk import RandomWalk
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.support import limits
+from quorate.support.programs import SupervisedProcess
+
 from ..tlc import tlc_command
 
 Outcome = float | str

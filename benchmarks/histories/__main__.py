@@ -15,14 +15,14 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from ...checkers.code.histories import check_history, native
-from ...checkers.code.histories.history import History
-from ...checkers.code.histories.limits import HistoryBudget
-from ...checkers.code.histories.reading import read_history
-from ...support import lifeline
-from ...support.memory import without_collector
-from ...support.system import peak_memory
-from ...tests.checkers.code.histories import generated
+from quorate.checkers.code.histories import check_history, native
+from quorate.checkers.code.histories.history import History
+from quorate.checkers.code.histories.limits import HistoryBudget
+from quorate.checkers.code.histories.reading import read_history
+from quorate.support import lifeline
+from quorate.support.memory import without_collector
+from quorate.support.system import peak_memory
+from quorate.tests.checkers.code.histories import generated
 
 _PUTS, _APPENDS = ("get", "put"), ("get", "put", "append")
 CASES: dict[str, tuple[str, int, int, dict[str, Any]]] = {

@@ -9,8 +9,8 @@ from __future__ import annotations
 import time
 from random import Random
 
-from ...checkers.code.histories import check_history
-from ...tests.checkers.code.histories.isolation.databases import without_times
+from quorate.checkers.code.histories import check_history
+from quorate.tests.checkers.code.histories.isolation.databases import without_times
 
 CASES = [
     ("serializable", 30, 3000, "by client"),

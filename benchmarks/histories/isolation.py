@@ -16,8 +16,8 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from ...checkers.code.histories import check_history
-from ...tests.checkers.code.histories.isolation import databases
+from quorate.checkers.code.histories import check_history
+from quorate.tests.checkers.code.histories.isolation import databases
 
 CASES = [
     ("strict-serializable", "lists", "jsonl"),

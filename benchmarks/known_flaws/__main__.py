@@ -20,16 +20,16 @@ from pathlib import Path
 from statistics import median
 from tempfile import mkdtemp
 
-from ...api.catalog.targets import faults_named, find_target, with_settings
-from ...api.functions.stress_logs import validate_apart
-from ...api.running.nodes.stress_guides import with_waypoints
-from ...checkers.code.nodes.waypoints import Waypoint
-from ...checkers.code.stress.events import EventLogOutcome
-from ...checkers.code.stress.run import StressRunResult, StressSettings, run
-from ...checkers.code.stress.search import schedule_of
-from ...support import programs, toml
-from ...support.errors import UsageError
-from ...support.limits import Deadline
+from quorate.api.catalog.targets import faults_named, find_target, with_settings
+from quorate.api.functions.stress_logs import validate_apart
+from quorate.api.running.nodes.stress_guides import with_waypoints
+from quorate.checkers.code.nodes.waypoints import Waypoint
+from quorate.checkers.code.stress.events import EventLogOutcome
+from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
+from quorate.checkers.code.stress.search import schedule_of
+from quorate.support import programs, toml
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 
 _SPARE = 180  # seconds in which a cluster has started, has recovered and is judged
 

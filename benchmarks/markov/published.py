@@ -7,12 +7,13 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ...api.catalog.manifest import MeasureEntry
-from ...api.catalog.registry import from_class
-from ...api.catalog.settings import resolve_settings
-from ...api.running.measure import MarkovLimits, run
-from ...checkers.specs.measure.figures import MarkovResult
-from ...language import Spec
+from quorate.api.catalog.manifest import MeasureEntry
+from quorate.api.catalog.registry import from_class
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.measure import MarkovLimits, run
+from quorate.checkers.specs.measure.figures import MarkovResult
+from quorate.language import Spec
+
 from .qcomp import KanbanSystem, PollingServer, WorkstationCluster
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import Annotated
 
-from ...language import Map, Spec, action, between, crash, each, parameter, require, restart
+from quorate.language import Map, Spec, action, between, crash, each, parameter, require, restart
 
 
 class RepairUnit(Enum):

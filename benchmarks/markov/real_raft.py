@@ -14,11 +14,11 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from ...api.catalog.manifest import MeasureEntry
-from ...api.catalog.registry import find
-from ...api.catalog.settings import resolve_settings
-from ...api.running.measure import MarkovLimits, run
-from ...reports.measures import aligned
+from quorate.api.catalog.manifest import MeasureEntry
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.measure import MarkovLimits, run
+from quorate.reports.measures import aligned
 
 GAP = 0.25
 """Seconds without an answer that count as an outage: the shortest election timer."""

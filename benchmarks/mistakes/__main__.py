@@ -17,7 +17,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...support import programs
+from quorate.support import programs
+
 from .planting import EXAMPLES, PROJECTS, changed_lines, declare_keys, lift_time_limit, planted
 
 

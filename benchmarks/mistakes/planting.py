@@ -6,7 +6,7 @@ import re
 import shutil
 from pathlib import Path
 
-from ...support import programs
+from quorate.support import programs
 
 PROJECTS = Path(__file__).parents[1] / "projects"
 EXAMPLES = Path(__file__).parents[2] / "examples"

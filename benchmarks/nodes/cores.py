@@ -17,20 +17,24 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 from functools import cache
 
-from ...api.catalog.manifest import InstanceEntry
-from ...api.catalog.model import Model
-from ...api.catalog.registry import find, manifests
-from ...api.running.nodes import guides_of, tester_of
-from ...checkers.code.nodes.campaign import run_campaign
-from ...checkers.code.nodes.results import NodeResult
-from ...harness.nodes.base import FreeNode
-from ...implementations.multi_paxos.nodes import MultiPaxosNode
-from ...implementations.paxos.nodes import PaxosNode
-from ...implementations.raft.nodes import LeasingNode, RaftNode, ReconfiguringNode
-from ...implementations.three_phase_commit.nodes import QuorumNode, ThreePhaseNode
-from ...implementations.two_phase_commit.nodes import ForgettingNode, ForwardingNode, TwoPhaseNode
-from ...implementations.zab.nodes import ElectionNode, OracleNode, ZabNode
-from ...traces.trace import Setting
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find, manifests
+from quorate.api.running.nodes import guides_of, tester_of
+from quorate.checkers.code.nodes.campaign import run_campaign
+from quorate.checkers.code.nodes.results import NodeResult
+from quorate.harness.nodes.base import FreeNode
+from quorate.implementations.multi_paxos.nodes import MultiPaxosNode
+from quorate.implementations.paxos.nodes import PaxosNode
+from quorate.implementations.raft.nodes import LeasingNode, RaftNode, ReconfiguringNode
+from quorate.implementations.three_phase_commit.nodes import QuorumNode, ThreePhaseNode
+from quorate.implementations.two_phase_commit.nodes import (
+    ForgettingNode,
+    ForwardingNode,
+    TwoPhaseNode,
+)
+from quorate.implementations.zab.nodes import ElectionNode, OracleNode, ZabNode
+from quorate.traces.trace import Setting
 
 FAMILIES = ("raft", "paxos", "zab", "atomic_commit")
 NODES: Mapping[str, type[FreeNode]] = {

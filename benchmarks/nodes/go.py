@@ -9,13 +9,13 @@ import argparse
 from collections import Counter
 from collections.abc import Mapping
 
-from ...api.running.nodes import guides_of, tester_of
-from ...checkers.code.nodes.campaign import RUNS, replay_trace, run_campaign
-from ...checkers.code.nodes.results import NodeResult
-from ...harness.nodes.events import Cluster, ClusterSetup, NodeEvent, NodeSystem, Reaction
-from ...harness.programs import Program
-from ...integrations.go.building import build, obstacle
-from ...traces.trace import Trace
+from quorate.api.running.nodes import guides_of, tester_of
+from quorate.checkers.code.nodes.campaign import RUNS, replay_trace, run_campaign
+from quorate.checkers.code.nodes.results import NodeResult
+from quorate.harness.nodes.events import Cluster, ClusterSetup, NodeEvent, NodeSystem, Reaction
+from quorate.harness.programs import Program
+from quorate.integrations.go.building import build, obstacle
+from quorate.traces.trace import Trace
 
 CAMPAIGNS = {
     "etcd": 1000,

@@ -8,13 +8,13 @@ from __future__ import annotations
 import argparse
 import sys
 
-from ...api.catalog import registry
-from ...api.catalog.releases import packages
-from ...api.running.nodes import guides_of, tester_of
-from ...checkers.code.nodes.campaign import run_campaign
-from ...checkers.code.nodes.results import NodeResult
-from ...integrations.pysyncobj.nodes import SyncObjNode
-from ...integrations.raftos.nodes import RaftosNode
+from quorate.api.catalog import registry
+from quorate.api.catalog.releases import packages
+from quorate.api.running.nodes import guides_of, tester_of
+from quorate.checkers.code.nodes.campaign import run_campaign
+from quorate.checkers.code.nodes.results import NodeResult
+from quorate.integrations.pysyncobj.nodes import SyncObjNode
+from quorate.integrations.raftos.nodes import RaftosNode
 
 RELEASES = ("raftos==0.2.6", "pysyncobj==0.3.11", "pysyncobj==0.3.17")
 NODES = {"raftos": RaftosNode, "pysyncobj": SyncObjNode}

@@ -19,12 +19,13 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from ...api.running.nodes import guides_of, tester_of
-from ...checkers.code.nodes.campaign import RUNS, run_campaign
-from ...harness.nodes.events import ClusterSetup, NodeEvent, Reaction
-from ...harness.programs import Program
-from ...harness.programs.cluster import ProgramCluster
-from ...support.programs import SupervisedProcess, scratch_folder
+from quorate.api.running.nodes import guides_of, tester_of
+from quorate.checkers.code.nodes.campaign import RUNS, run_campaign
+from quorate.harness.nodes.events import ClusterSetup, NodeEvent, Reaction
+from quorate.harness.programs import Program
+from quorate.harness.programs.cluster import ProgramCluster
+from quorate.support.programs import SupervisedProcess, scratch_folder
+
 from ..measure import ElapsedTime
 
 RAFT = Path(__file__).parents[2] / "tests" / "harness" / "programs" / "raft.js"

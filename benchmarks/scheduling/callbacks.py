@@ -12,11 +12,11 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 from unittest import mock
 
-from ...checkers.code.interleaving.running import run
-from ...checkers.code.interleaving.strategies import strategy
-from ...harness.event_loop.intercepting import intercepting
-from ...harness.event_loop.schedule import Schedule
-from ...harness.event_loop.scheduler import DelayChooser
+from quorate.checkers.code.interleaving.running import run
+from quorate.checkers.code.interleaving.strategies import strategy
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DelayChooser
 
 CLIENTS, ROUNDS, RUNS = 4, 100, 20
 

@@ -30,12 +30,12 @@ from django.conf import settings
 from django.db import close_old_connections, models, transaction
 from sqlalchemy import orm
 
-from ...checkers.code.interleaving.running import run
-from ...harness import postgres_url, redis_url
-from ...harness.event_loop.intercepting import intercepting
-from ...harness.event_loop.schedule import Schedule
-from ...harness.event_loop.scheduler import DelayChooser
-from ...harness.event_loop.threaded.threads import as_program
+from quorate.checkers.code.interleaving.running import run
+from quorate.harness import postgres_url, redis_url
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.threaded.threads import as_program
 
 CLIENTS = range(2)
 SCHEMA = """

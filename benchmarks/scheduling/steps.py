@@ -15,16 +15,17 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from ...api.catalog.model import Model
-from ...api.catalog.registry import find
-from ...api.running.instances import build
-from ...checkers.code.conformance import CoverageGoal
-from ...checkers.code.conformance.engine import ConformanceOptions, TransitionTester, explore
-from ...checkers.code.conformance.planning import ShortestPathTree, plan_walks
-from ...harness.coroutines import strict_awaiting
-from ...harness.lockstep.coverage import ComparedVariableCounts
-from ...support.limits import NO_DEADLINE
-from ...support.processes import ProcessPool
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
+from quorate.checkers.code.conformance import CoverageGoal
+from quorate.checkers.code.conformance.engine import ConformanceOptions, TransitionTester, explore
+from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.support.limits import NO_DEADLINE
+from quorate.support.processes import ProcessPool
+
 from ..mistakes.planting import planted, project_named
 
 TASKS = ("chain", "backup", "two-writes"), ("kafka", "replication", "two-brokers")

@@ -16,8 +16,8 @@ from pathlib import Path
 
 import pytest
 
-from ...api.judging.schedules import UNSCHEDULED
-from ...cli.marker.kinds import FINDING, is_async
+from quorate.api.judging.schedules import UNSCHEDULED
+from quorate.cli.marker.kinds import FINDING, is_async
 
 Outcomes = dict[str, list[str]]
 """By test, the phase and the outcome of each report."""

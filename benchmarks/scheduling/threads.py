@@ -20,7 +20,7 @@ from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any, NamedTuple
 
-from ...checkers.code.interleaving import interleave
+from quorate.checkers.code.interleaving import interleave
 
 SECONDS = 5.0
 

@@ -24,9 +24,9 @@ import grpc
 import psutil
 import uvloop
 
-from ...integrations.etcd import cluster as etcd
-from ...runtime.node.cluster import LocalCluster
-from ...tests.runtime.node import nodes
+from quorate.integrations.etcd import cluster as etcd
+from quorate.runtime.node.cluster import LocalCluster
+from quorate.tests.runtime.node import nodes
 
 VALUE = b"v" * 100
 KEYS = 1000

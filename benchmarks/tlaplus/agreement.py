@@ -14,7 +14,8 @@ from collections.abc import Sequence
 from enum import StrEnum
 from statistics import median
 
-from ...support.programs import scratch_folder
+from quorate.support.programs import scratch_folder
+
 from ..tlc import HOW, RECOMMENDED_COLLECTOR, tlc_command
 from .commands import Run, run_quorate, run_tlc
 from .models import Answer, Outcome, add_selection, selected

@@ -16,10 +16,11 @@ from typing import Any
 
 import psutil
 
-from ...language.base.kinds import PropertyKind
-from ...support.limits import Deadline
-from ...support.programs import SupervisedProcess, scratch_folder
-from ...support.results import Status
+from quorate.language.base.kinds import PropertyKind
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess, scratch_folder
+from quorate.support.results import Status
+
 from ..measure import ElapsedTime, timed
 from ..tlc import java_options
 from .models import Answer, Model, Outcome

@@ -14,7 +14,8 @@ from collections.abc import Sequence
 from statistics import median
 from typing import NamedTuple
 
-from ...support.programs import scratch_folder
+from quorate.support.programs import scratch_folder
+
 from ..tlc import HOW, RECOMMENDED_COLLECTOR, tlc_command
 from .agreement import Agreement, compared
 from .commands import Run, run_quorate, run_tlc

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, fields
 from enum import Enum
 
-from ...support.errors import UsageError
-from ...support.suggestions import brief, unknown
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, unknown
 
 CRASHES = 1200
 """The default number of crashes, roughly: a step is chosen for each three."""

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...language.evaluation.traps import ASSERTIONS, has_assertions
-from ...language.instance import Instance
-from ...language.ir.capacity import OutOfCapacity
-from ...language.ir.nodes import SpecIR, TrapKind
-from ...language.retries import with_capacity
-from ...language.values.labels import Trap
-from ...support.errors import UsageError
-from ...support.omissions import SourceLine
-from ...traces.trace import Trace
+from quorate.language.evaluation.traps import ASSERTIONS, has_assertions
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.ir.nodes import SpecIR, TrapKind
+from quorate.language.retries import with_capacity
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.omissions import SourceLine
+from quorate.traces.trace import Trace
+
 from ..result import PropertyVerdict, Violation
 
 TRAP_KINDS = ("bounds", "assertion")

@@ -16,18 +16,19 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from types import SimpleNamespace
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.cpython.machine import SpecMachine
-from ...language.cpython.semantics import CPythonSemantics
-from ...language.declare.members import DeclarationError, DeclarationErrors
-from ...language.declare.strings import syntax_of
-from ...language.instance import Instance
-from ...language.machine import Machine
-from ...language.reference import ReferenceSemantics
-from ...language.values.core import State
-from ...language.values.labels import Trap, Trapped
-from ...support.errors import UsageError
-from ...support.limits import Deadline, LimitReached
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.semantics import CPythonSemantics
+from quorate.language.declare.members import DeclarationError, DeclarationErrors
+from quorate.language.declare.strings import syntax_of
+from quorate.language.instance import Instance
+from quorate.language.machine import Machine
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap, Trapped
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+
 from ..growing_parts import GrowingPart
 from .growth import sizes_of
 

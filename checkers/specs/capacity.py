@@ -9,10 +9,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ...support.limits import LimitReached
+from quorate.support.limits import LimitReached
 
 if TYPE_CHECKING:
-    from ...language.instance import Instance
+    from quorate.language.instance import Instance
+
     from ..result import CheckResult
 
 Engine = TypeVar("Engine", bound="Callable[..., CheckResult]")
@@ -35,7 +36,7 @@ def _in_time(
     check: Callable[..., CheckResult], options: dict[str, Any], seconds: float, spent: float
 ) -> CheckResult:
     """Run a check in the rest of a time limit. Its result names the whole limit."""
-    from ...support.plurals import counted
+    from quorate.support.plurals import counted
 
     left = max(seconds - spent, 0.01)
     shorter: dict[str, Any] = {"time_limit": left}
@@ -51,9 +52,10 @@ def _answer(
     name: str, instance: Instance, check: Callable[..., CheckResult], options: dict[str, Any]
 ) -> CheckResult:
     # Processes that only compile import the explorer's package, and need none of these.
-    from ...language.retries import with_capacity
-    from ...support.omissions import OmissionKind
-    from ...support.system import peak_memory
+    from quorate.language.retries import with_capacity
+    from quorate.support.omissions import OmissionKind
+    from quorate.support.system import peak_memory
+
     from ..result import CheckResult, PropertyVerdict, Verdict
 
     assert instance.compiled, "an outline has no bodies, so every claim would hold"

@@ -11,16 +11,17 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from operator import eq
 
-from ...language.evaluation.traps import ASSERTIONS
-from ...language.instance import Instance
-from ...language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
-from ...language.semantics import Semantics
-from ...language.values.core import State
-from ...language.values.labels import Label, Transition, Trap, Trapped
-from ...support.limits import Limit, LimitReached
-from ...traces.claims import lassos
-from ...traces.claims.verification import trapping_property, verify_claim
-from ...traces.trace import Trace, TraceMeta, TrapStep, stored
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
+from quorate.support.limits import Limit, LimitReached
+from quorate.traces.claims import lassos
+from quorate.traces.claims.verification import trapping_property, verify_claim
+from quorate.traces.trace import Trace, TraceMeta, TrapStep, stored
+
 from ..errors import InternalDisagreement
 from ..result import Violation
 

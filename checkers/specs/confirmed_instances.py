@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from ...language.base.diagnostics import SpecErrors
-from ...language.cpython_fallback import uncompiled
-from ...language.instance import Instance
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.cpython_fallback import uncompiled
+from quorate.language.instance import Instance
+
 from ..result import CheckResult, SecondOpinion, Verdict
 from .explorer import explore_compiled
 from .second_opinion.aliasing import result_and_store

@@ -12,8 +12,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 
-from ...language.values.core import FrozenBag
-from ...language.values.tuples import Row
+from quorate.language.values.core import FrozenBag
+from quorate.language.values.tuples import Row
+
 from ..growing_parts import LENGTH, GrowingPart, ValuePath, ValueStep
 
 _Sample = Iterable[Mapping[str, object]]

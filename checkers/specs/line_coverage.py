@@ -13,11 +13,12 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from ...language.instance import Instance
-from ...language.ir.nodes import Assign, Const, Do, For, If, Path, SpecIR, Stmt, Variable
-from ...language.ir.types import BOOL
-from ...language.ir.walk import children, find
-from ...language.values.universe import Universe
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Assign, Const, Do, For, If, Path, SpecIR, Stmt, Variable
+from quorate.language.ir.types import BOOL
+from quorate.language.ir.walk import children, find
+from quorate.language.values.universe import Universe
+
 from .explorer.bfs.expansion import Rows
 from .explorer.bfs.search import SearchEnd
 from .explorer.jit.native import NativeSpec, compile_quickly

@@ -5,15 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ...language.declare.strings import named_strings
-from ...language.instance import Instance
-from ...language.ir.analysis.guard_values import candidates_of
-from ...language.ir.capacity import parts
-from ...language.ir.types import is_string
-from ...language.machine import Machine
-from ...language.outline import SpecOutline
-from ...support.annotations import annotations_of
-from ...support.omissions import Omission, OmissionKind
+from quorate.language.declare.strings import named_strings
+from quorate.language.instance import Instance
+from quorate.language.ir.analysis.guard_values import candidates_of
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.types import is_string
+from quorate.language.machine import Machine
+from quorate.language.outline import SpecOutline
+from quorate.support.annotations import annotations_of
+from quorate.support.omissions import Omission, OmissionKind
 
 _LISTED = 6
 """Strings that a note lists, at most."""

@@ -6,8 +6,9 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from ...language.machine import UncheckedClaim
-from ...support.omissions import OmissionKind
+from quorate.language.machine import UncheckedClaim
+from quorate.support.omissions import OmissionKind
+
 from ..result import CheckResult, PropertyVerdict, Verdict
 
 

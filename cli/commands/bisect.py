@@ -7,11 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
 
-from ... import api
-from ...api.arguments import optional_model_name
-from ...api.functions.bisect import BisectReport, bisection_result
-from ...api.judging.bisection import VersionBisection
-from ...api.results import Result
+from quorate import api
+from quorate.api.arguments import optional_model_name
+from quorate.api.functions.bisect import BisectReport, bisection_result
+from quorate.api.judging.bisection import VersionBisection
+from quorate.api.results import Result
+
 from ..terminal.observer import say
 from ..terminal.options import CfgOption, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput

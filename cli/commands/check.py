@@ -8,14 +8,15 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.arguments import MOST_WORKERS
-from ...api.functions.check import LARGEST_K, MOST_ACTORS, check
-from ...api.results import Result
-from ...api.running.results import CheckReport
-from ...checkers.result import INTERRUPTED
-from ...checkers.specs.explorer.jit.background import builds_finished_last
-from ...reports.json_objects import check_json
-from ...reports.summaries import CheckSummary, RunInputs
+from quorate.api.arguments import MOST_WORKERS
+from quorate.api.functions.check import LARGEST_K, MOST_ACTORS, check
+from quorate.api.results import Result
+from quorate.api.running.results import CheckReport
+from quorate.checkers.result import INTERRUPTED
+from quorate.checkers.specs.explorer.jit.background import builds_finished_last
+from quorate.reports.json_objects import check_json
+from quorate.reports.summaries import CheckSummary, RunInputs
+
 from ..terminal.detail import is_verbose
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (

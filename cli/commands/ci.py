@@ -13,32 +13,33 @@ from typing import IO, Annotated
 
 from rich.text import Text
 
-from ...api.catalog.configuration import CiConfiguration
-from ...api.catalog.named_code import replay_command
-from ...api.functions import ci as function
-from ...api.functions.ci import JudgedProject, judge_project, sorted_findings
-from ...api.judging.project import CiShard
-from ...api.results import Result
-from ...api.running.pitfalls import PITFALLS
-from ...api.running.replay import load
-from ...reports.annotations import in_github, without_commands, workflow_commands
-from ...reports.changes import promise_sentences
-from ...reports.contents import ChangeReview
-from ...reports.doubts import omissions_of, unneeded_lines
-from ...reports.findings import ReportedFinding
-from ...reports.implementations import implementations, instances
-from ...reports.judged import CiVerdict, JobResult
-from ...reports.junit import junit
-from ...reports.markdown import markdown, tally
-from ...reports.sarif import sarif
-from ...reports.summaries import NodeSummary
-from ...support.errors import UsageError
-from ...support.omissions import OmissionKind, bug_phrase
-from ...traces.claims.explanation import explain_violation
-from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
-from ...traces.display.fitting import TextSizeLimit
-from ...traces.display.render import trace_lines
-from ...traces.trace import Trace
+from quorate.api.catalog.configuration import CiConfiguration
+from quorate.api.catalog.named_code import replay_command
+from quorate.api.functions import ci as function
+from quorate.api.functions.ci import JudgedProject, judge_project, sorted_findings
+from quorate.api.judging.project import CiShard
+from quorate.api.results import Result
+from quorate.api.running.pitfalls import PITFALLS
+from quorate.api.running.replay import load
+from quorate.reports.annotations import in_github, without_commands, workflow_commands
+from quorate.reports.changes import promise_sentences
+from quorate.reports.contents import ChangeReview
+from quorate.reports.doubts import omissions_of, unneeded_lines
+from quorate.reports.findings import ReportedFinding
+from quorate.reports.implementations import implementations, instances
+from quorate.reports.judged import CiVerdict, JobResult
+from quorate.reports.junit import junit
+from quorate.reports.markdown import markdown, tally
+from quorate.reports.sarif import sarif
+from quorate.reports.summaries import NodeSummary
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind, bug_phrase
+from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.display.diagram import MOST_STEPS, sketch, steps_heading
+from quorate.traces.display.fitting import TextSizeLimit
+from quorate.traces.display.render import trace_lines
+from quorate.traces.trace import Trace
+
 from ..rendering.changes import review_details
 from ..terminal import options
 from ..terminal.detail import is_verbose

@@ -9,13 +9,14 @@ from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Annotated
 
-from ...api.extras import needing_the_runtime
-from ...runtime.node.cluster import LocalCluster, LocalNode
-from ...runtime.node.config import USUAL_TIMEOUT
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.programs import scratch_folder
-from ...support.results import CommandResult, Status
+from quorate.api.extras import needing_the_runtime
+from quorate.runtime.node.cluster import LocalCluster, LocalNode
+from quorate.runtime.node.config import USUAL_TIMEOUT
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.programs import scratch_folder
+from quorate.support.results import CommandResult, Status
+
 from ..terminal.observer import say
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
 from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption
@@ -48,7 +49,7 @@ def command(
     options = [f"--timeout={timeout}", *(f"--set={setting}" for setting in set_ or ())]
     options += [f"--flaw={name}" for name in flaw or ()]
     with needing_the_runtime():
-        from ...runtime.node.service import find
+        from quorate.runtime.node.service import find
 
         roles = find(protocol).layout(nodes)
     status = Status.HOLDS

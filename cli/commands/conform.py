@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ...api.arguments import MOST_WORKERS
-from ...api.catalog.registry import find
-from ...api.functions.conform import conform
-from ...api.observer import running_user_code
-from ...api.results import Result
-from ...api.running.conform import EDGES, ConformanceReport, ConformRequest
-from ...support.omissions import INTERRUPTION, Omission
+from quorate.api.arguments import MOST_WORKERS
+from quorate.api.catalog.registry import find
+from quorate.api.functions.conform import conform
+from quorate.api.observer import running_user_code
+from quorate.api.results import Result
+from quorate.api.running.conform import EDGES, ConformanceReport, ConformRequest
+from quorate.support.omissions import INTERRUPTION, Omission
+
 from ..rendering.campaigns import conformance_details
 from ..rendering.nodes import node_details
 from ..terminal.options import (
@@ -40,7 +41,7 @@ from ..terminal.screen import ScreenSection, show
 from ..terminal.status import guarded
 
 if TYPE_CHECKING:
-    from ...api.running.nodes.verdict import NodeReport
+    from quorate.api.running.nodes.verdict import NodeReport
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."

@@ -9,11 +9,12 @@ from typing import Annotated
 
 import typer
 
-from ...api.arguments import optional_model_name
-from ...api.folders import DEFAULT_TRACE_DIR
-from ...support.errors import UsageError
-from ...support.omissions import doubt_lines
-from ...support.results import CommandResult, Status
+from quorate.api.arguments import optional_model_name
+from quorate.api.folders import DEFAULT_TRACE_DIR
+from quorate.support.errors import UsageError
+from quorate.support.omissions import doubt_lines
+from quorate.support.results import CommandResult, Status
+
 from ..explore_server.questions import ExploreOptions, WebUiRequest
 from ..terminal.observer import say
 from ..terminal.options import (

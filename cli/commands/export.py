@@ -11,35 +11,36 @@ from typing import Annotated
 
 import typer
 
-from ...api.arguments import class_model_of
-from ...api.catalog.bounds import bounds_of
-from ...api.catalog.layers import select_layer
-from ...api.catalog.model import Model
-from ...api.catalog.registry import manifest_of
-from ...api.catalog.settings import CheckSettings, instance_options, stored
-from ...api.folders import require_writable
-from ...api.running.instances import build
-from ...api.running.replay import load
-from ...api.running.second_opinion import require_same
-from ...language.base.diagnostics import SpecErrors
-from ...language.declare.assumptions import sentence
-from ...language.instance import Instance
-from ...language.ir.capacity import parts
-from ...language.ir.types import INT
-from ...language.tla.module import TlaModule, TlcChecks, write_module
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.files import write_whole
-from ...support.omissions import Omission, OmissionKind
-from ...support.results import CommandResult, Status
-from ...traces.display.mermaid import mermaid
-from ...traces.interchange.shiviz import shiviz
-from ...traces.interchange.tlc import tlc_json
-from ...traces.itf.document import ItfDocument, read_document
-from ...traces.itf.files import is_untyped
-from ...traces.itf.tla_values import MODEL_VALUES
-from ...traces.itf.untyped import as_trace
-from ...traces.trace import Trace
+from quorate.api.arguments import class_model_of
+from quorate.api.catalog.bounds import bounds_of
+from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import manifest_of
+from quorate.api.catalog.settings import CheckSettings, instance_options, stored
+from quorate.api.folders import require_writable
+from quorate.api.running.instances import build
+from quorate.api.running.replay import load
+from quorate.api.running.second_opinion import require_same
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.assumptions import sentence
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.types import INT
+from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.files import write_whole
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.mermaid import mermaid
+from quorate.traces.interchange.shiviz import shiviz
+from quorate.traces.interchange.tlc import tlc_json
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.itf.files import is_untyped
+from quorate.traces.itf.tla_values import MODEL_VALUES
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.trace import Trace
+
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -190,7 +191,7 @@ def _unbounded(instance: Instance, settings: CheckSettings) -> Iterator[Omission
         yield OmissionKind.OUT_OF_SCOPE.of(text, ", ".join(names))
     if not instance.provisional:
         return
-    from ...checkers.specs.explorer import explore_compiled
+    from quorate.checkers.specs.explorer import explore_compiled
 
     # A claim can end the first search early or leave it inconclusive; TLC may be run without it.
     for properties in (settings.properties, ()):

@@ -9,15 +9,16 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.functions.histories import JudgedHistory, histories
-from ...checkers.code.histories import HistoryResult
-from ...checkers.code.histories.fields import USUAL_NAMES
-from ...checkers.code.histories.isolation.levels import LEVELS
-from ...checkers.code.histories.models import MODELS
-from ...support.errors import UsageError
-from ...support.omissions import INTERRUPTION
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line
+from quorate.api.functions.histories import JudgedHistory, histories
+from quorate.checkers.code.histories import HistoryResult
+from quorate.checkers.code.histories.fields import USUAL_NAMES
+from quorate.checkers.code.histories.isolation.levels import LEVELS
+from quorate.checkers.code.histories.models import MODELS
+from quorate.support.errors import UsageError
+from quorate.support.omissions import INTERRUPTION
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.fitting import Line
+
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.outputs import JsonOutput, OutputTarget
@@ -86,7 +87,7 @@ def command(
     def draw(found: HistoryResult) -> None:
         texts.append(list(found.lines(window().width)))
         if page.wanted:
-            from ...reports.histories import drawing
+            from quorate.reports.histories import drawing
 
             drawings.append(drawing(found))
 
@@ -113,7 +114,7 @@ def command(
     if texts and not (data.on_stdout or page.on_stdout):
         present(result, lambda judged: _details(judged, texts))
     if drawings:
-        from ...reports.histories import render
+        from quorate.reports.histories import render
 
         page.write_text(render(drawings, omissions=result.omissions))
     data.write_result(result)

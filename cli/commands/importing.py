@@ -6,14 +6,15 @@ import sys
 from pathlib import Path
 from typing import Annotated
 
-from ... import api
-from ...api.catalog.model import Model
-from ...api.catalog.named_code import replay_command
-from ...api.catalog.settings import CheckSettings
-from ...api.functions.import_trace import ImportReport, convert
-from ...support.results import CommandResult
-from ...traces import itf
-from ...traces.trace import Trace
+from quorate import api
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.named_code import replay_command
+from quorate.api.catalog.settings import CheckSettings
+from quorate.api.functions.import_trace import ImportReport, convert
+from quorate.support.results import CommandResult
+from quorate.traces import itf
+from quorate.traces.trace import Trace
+
 from ..terminal import options
 from ..terminal.outputs import OutputTarget
 from ..terminal.screen import present, to_copy

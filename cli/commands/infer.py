@@ -6,12 +6,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-from ... import api
-from ...api.catalog.model import Model
-from ...api.catalog.settings import CheckSettings
-from ...api.functions.infer import LARGEST_CLAUSE, InferenceReport, infer_in
-from ...api.results import Result
-from ...checkers.result import Verdict
+from quorate import api
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.settings import CheckSettings
+from quorate.api.functions.infer import LARGEST_CLAUSE, InferenceReport, infer_in
+from quorate.api.results import Result
+from quorate.checkers.result import Verdict
+
 from ..rendering.checks import check_details
 from ..terminal import options
 from ..terminal.detail import is_quiet
@@ -20,7 +21,7 @@ from ..terminal.screen import ScreenSection, show, to_copy
 from ..terminal.status import guarded, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
-    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
+    from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
 
 @guarded(doing="looking for invariants")

@@ -12,11 +12,12 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from ...api.catalog.loading import PROJECT
-from ...api.catalog.schema import schema_text
-from ...support.errors import UsageError
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line
+from quorate.api.catalog.loading import PROJECT
+from quorate.api.catalog.schema import schema_text
+from quorate.support.errors import UsageError
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.fitting import Line
+
 from ..scaffolding.languages import LANGUAGES
 from ..scaffolding.project import ProjectScaffold, plan_scaffold, write
 from ..terminal.options import path_argument

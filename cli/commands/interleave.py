@@ -11,14 +11,15 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.arguments import LARGEST_SEED, MOST_WORKERS
-from ...api.functions.interleave import MOST_PREEMPTIONS, InterleavingReport, interleave
-from ...checkers.code.interleaving import Interleaving
-from ...checkers.code.interleaving.result import SavedSchedule
-from ...checkers.code.interleaving.search import TIME_LIMIT
-from ...support.omissions import INTERRUPTION, Omission
-from ...support.results import CommandResult
-from ...traces.display.fitting import Line
+from quorate.api.arguments import LARGEST_SEED, MOST_WORKERS
+from quorate.api.functions.interleave import MOST_PREEMPTIONS, InterleavingReport, interleave
+from quorate.checkers.code.interleaving import Interleaving
+from quorate.checkers.code.interleaving.result import SavedSchedule
+from quorate.checkers.code.interleaving.search import TIME_LIMIT
+from quorate.support.omissions import INTERRUPTION, Omission
+from quorate.support.results import CommandResult
+from quorate.traces.display.fitting import Line
+
 from ..terminal.detail import is_verbose
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (

@@ -10,19 +10,20 @@ from typing import Annotated, Any
 import typer
 from rich.text import Text
 
-from ...api.arguments import optional_model_name
-from ...api.catalog.built_in import is_built_in
-from ...api.catalog.manifest import InstanceEntry, Manifest
-from ...api.catalog.model import Model
-from ...api.catalog.registry import Parameter, PropertyInfo, find, registered
-from ...api.catalog.settings import assignments, stored
-from ...api.spec_errors import entries_of
-from ...language.base.diagnostics import SpecErrors
-from ...support.errors import UsageError
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line, first_that_fits
-from ...traces.trace import Setting, setting_text
+from quorate.api.arguments import optional_model_name
+from quorate.api.catalog.built_in import is_built_in
+from quorate.api.catalog.manifest import InstanceEntry, Manifest
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import Parameter, PropertyInfo, find, registered
+from quorate.api.catalog.settings import assignments, stored
+from quorate.api.spec_errors import entries_of
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.support.errors import UsageError
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.fitting import Line, first_that_fits
+from quorate.traces.trace import Setting, setting_text
+
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.options import MODEL_HELP, CfgOption, JsonOption

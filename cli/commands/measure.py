@@ -9,10 +9,11 @@ from typing import Annotated
 
 import typer
 
-from ... import api
-from ...api.results import Result
-from ...reports.measures import MarkovReport
-from ...traces.display.fitting import Line
+from quorate import api
+from quorate.api.results import Result
+from quorate.reports.measures import MarkovReport
+from quorate.traces.display.fitting import Line
+
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,

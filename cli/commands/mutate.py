@@ -6,14 +6,15 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ... import api
-from ...api.catalog.model import Model
-from ...api.catalog.survivors import MutationScore
-from ...api.functions.mutate import CodeMutationOptions, MutationReport, mutate_model
-from ...api.results import Result
-from ...support.files import from_here
-from ...support.omissions import INTERRUPTION
-from ...traces.display.fitting import Line
+from quorate import api
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.survivors import MutationScore
+from quorate.api.functions.mutate import CodeMutationOptions, MutationReport, mutate_model
+from quorate.api.results import Result
+from quorate.support.files import from_here
+from quorate.support.omissions import INTERRUPTION
+from quorate.traces.display.fitting import Line
+
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
@@ -23,7 +24,7 @@ from ..terminal.screen import heading, more, show
 from ..terminal.status import guarded
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import MutantVerdict
+    from quorate.checkers.specs.mutation.judging import MutantVerdict
 
 
 def interrupted(model: str, against: str | None, json: str | None, **_: Any) -> None:

@@ -11,15 +11,21 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.arguments import optional_model_name
-from ...api.functions.replay import replay
-from ...api.results import Result
-from ...api.running.replay import files_of
-from ...api.running.replay_verdict import FinishedReplay, ReplayedFile, replay_document, unfinished
-from ...support.errors import UsageError
-from ...support.omissions import Omission
-from ...support.results import Status
-from ...traces.itf.document import read_document
+from quorate.api.arguments import optional_model_name
+from quorate.api.functions.replay import replay
+from quorate.api.results import Result
+from quorate.api.running.replay import files_of
+from quorate.api.running.replay_verdict import (
+    FinishedReplay,
+    ReplayedFile,
+    replay_document,
+    unfinished,
+)
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
+from quorate.support.results import Status
+from quorate.traces.itf.document import read_document
+
 from ..rendering.nodes import described_on_nodes
 from ..rendering.replays import outcome_of, replay_details
 from ..terminal.hash_seed import with_hash_seed

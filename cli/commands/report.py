@@ -12,16 +12,17 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from ... import api
-from ...api.catalog.configuration import CiConfiguration
-from ...api.functions.report import (
+from quorate import api
+from quorate.api.catalog.configuration import CiConfiguration
+from quorate.api.functions.report import (
     DEFAULT_OUT,
     ReportResult,
     problem_texts,
     report_on,
     without_page,
 )
-from ...api.judging.report_data import ReportLimits
+from quorate.api.judging.report_data import ReportLimits
+
 from ..rendering.changes import review_details
 from ..terminal.options import (
     MODEL_HELP,

@@ -8,8 +8,9 @@ from typing import Annotated
 
 import typer
 
-from ...api.functions.resolve import ResolutionReport, resolve
-from ...support.results import CommandResult
+from quorate.api.functions.resolve import ResolutionReport, resolve
+from quorate.support.results import CommandResult
+
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import show

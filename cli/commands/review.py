@@ -6,12 +6,18 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-from ... import api
-from ...api.functions.review import SECONDS
-from ...api.results import Result
-from ...checkers.specs.review.result import ClaimStrength, FindingKind, ReviewFinding, ReviewResult
-from ...support.omissions import INTERRUPTION
-from ...traces.display.fitting import Line
+from quorate import api
+from quorate.api.functions.review import SECONDS
+from quorate.api.results import Result
+from quorate.checkers.specs.review.result import (
+    ClaimStrength,
+    FindingKind,
+    ReviewFinding,
+    ReviewResult,
+)
+from quorate.support.omissions import INTERRUPTION
+from quorate.traces.display.fitting import Line
+
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say

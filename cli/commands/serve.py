@@ -5,9 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from ...api.extras import needing_the_runtime
-from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
-from ...support.results import CommandResult, Status
+from quorate.api.extras import needing_the_runtime
+from quorate.runtime.node.config import USUAL_TIMEOUT, NodeConfig
+from quorate.support.results import CommandResult, Status
+
 from ..terminal.options import FlawOption, int_option, path_option, text_option
 from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption
 from ..terminal.status import guarded
@@ -38,7 +39,7 @@ def command(
     given = {**locals(), "set": set_}
     with needing_the_runtime():
         config = NodeConfig.parse(protocol, given)
-        from ...runtime.node.process import serve
+        from quorate.runtime.node.process import serve
 
         serve(config)
     return CommandResult(Status.HOLDS, "stopped", "", config)

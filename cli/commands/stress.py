@@ -10,17 +10,18 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.functions.stress import TIME_LIMIT, StressReport, stress, timeline_page
-from ...api.functions.stress_logs import EXPLANATION
-from ...checkers.code.stress import summary
-from ...checkers.code.stress.run import StressRunResult
-from ...checkers.code.stress.search import StressSearchResult
-from ...checkers.code.stress.workloads import WORKLOADS
-from ...support.errors import UsageError
-from ...support.omissions import INTERRUPTION
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line
+from quorate.api.functions.stress import TIME_LIMIT, StressReport, stress, timeline_page
+from quorate.api.functions.stress_logs import EXPLANATION
+from quorate.checkers.code.stress import summary
+from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.code.stress.search import StressSearchResult
+from quorate.checkers.code.stress.workloads import WORKLOADS
+from quorate.support.errors import UsageError
+from quorate.support.omissions import INTERRUPTION
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.fitting import Line
+
 from ..terminal import interrupts, options
 from ..terminal.detail import is_verbose
 from ..terminal.outputs import JsonOutput, OutputTarget

@@ -14,8 +14,9 @@ from typing import Annotated, Any, NamedTuple
 import typer
 from typer.core import TyperCommand, TyperGroup
 
-from ...support.results import Status
-from ...support.version import VERSION
+from quorate.support.results import Status
+from quorate.support.version import VERSION
+
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.observer import say
 from ..terminal.options import with_detail, with_plain_conversion

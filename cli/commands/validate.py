@@ -7,19 +7,20 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.catalog.model import Model
-from ...api.catalog.settings import CheckSettings
-from ...api.functions.validate import (
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.settings import CheckSettings
+from quorate.api.functions.validate import (
     LogCheckOptions,
     LogCheckReport,
     explanation,
     judge_log,
     validate,
 )
-from ...checkers.code import validation
-from ...support.omissions import INTERRUPTION
-from ...support.results import CommandResult
-from ...traces.display.fitting import Line
+from quorate.checkers.code import validation
+from quorate.support.omissions import INTERRUPTION
+from quorate.support.results import CommandResult
+from quorate.traces.display.fitting import Line
+
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     CfgOption,

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
 
 KINDS = ("view", "search", "save")
 

@@ -9,8 +9,9 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 
-from ...reports.exploring import frame
-from ...support.errors import UsageError
+from quorate.reports.exploring import frame
+from quorate.support.errors import UsageError
+
 from .questions import KINDS, WebUiRequest
 from .worker import SpecWorker
 

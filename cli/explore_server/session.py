@@ -10,31 +10,32 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ...api.catalog.layers import select_layer
-from ...api.catalog.locations import located
-from ...api.catalog.model import Model
-from ...api.catalog.registry import find
-from ...api.catalog.settings import assignments
-from ...api.judging.report_data import glossary_of
-from ...api.running import replay
-from ...api.running.coroutines import as_checked, has_variant
-from ...api.running.instances import runnable, under_python
-from ...api.running.saving import SUFFIX
-from ...api.running.second_opinion import confirmed_instance
-from ...checkers.result import Verdict
-from ...checkers.specs.stepping import conditions
-from ...checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
-from ...language.instance import Instance
-from ...language.retries import with_capacity
-from ...reports.contents import SpecGlossary
-from ...reports.exploring import address, next_part, run_part
-from ...support.errors import UsageError
-from ...support.limits import Limit, LimitReached
-from ...support.omissions import Omission, doubt_lines
-from ...support.plurals import counted
-from ...traces import itf
-from ...traces.itf.document import document_of, read_document
-from ...traces.trace import Trace, TraceError, TraceMeta, stored
+from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.locations import located
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import assignments
+from quorate.api.judging.report_data import glossary_of
+from quorate.api.running import replay
+from quorate.api.running.coroutines import as_checked, has_variant
+from quorate.api.running.instances import runnable, under_python
+from quorate.api.running.saving import SUFFIX
+from quorate.api.running.second_opinion import confirmed_instance
+from quorate.checkers.result import Verdict
+from quorate.checkers.specs.stepping import conditions
+from quorate.checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.reports.contents import SpecGlossary
+from quorate.reports.exploring import address, next_part, run_part
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.omissions import Omission, doubt_lines
+from quorate.support.plurals import counted
+from quorate.traces import itf
+from quorate.traces.itf.document import document_of, read_document
+from quorate.traces.trace import Trace, TraceError, TraceMeta, stored
+
 from .questions import ExploreOptions, WebUiRequest
 
 _QUICK = 1.0
@@ -230,7 +231,7 @@ class _OpenedInstance:
         return self._compiled(goal, seconds)
 
     def _compiled(self, goal: str, seconds: float) -> NamedPath | None:
-        from ...checkers.specs.explorer import explore_compiled
+        from quorate.checkers.specs.explorer import explore_compiled
 
         result = explore_compiled(
             self.instance,

@@ -10,12 +10,13 @@ import threading
 from multiprocessing.connection import Connection
 from typing import Any
 
-from ...checkers.errors import SpecProblem
-from ...language.base.diagnostics import SpecErrors
-from ...support.errors import UsageError
-from ...support.limits import LimitReached
-from ...support.omissions import Omission
-from ...support.programs import SupervisedProcess
+from quorate.checkers.errors import SpecProblem
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.omissions import Omission
+from quorate.support.programs import SupervisedProcess
+
 from ..watch_mode.files import (
     SOURCES,
     Stamp,

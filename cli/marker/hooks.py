@@ -85,7 +85,7 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 def _share(item: pytest.Item) -> float:
     """The seconds of the budget that are left, divided among the tests that are left."""
-    from ...support.limits import Deadline
+    from quorate.support.limits import Deadline
 
     config = item.config
     stash = item.config.stash
@@ -105,7 +105,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.line(f"note of Quorate: {note}")
     if not terminalreporter.config.getoption("interleave"):
         return
-    from ...api.judging.schedules import KINDS, NOTHING, RACE
+    from quorate.api.judging.schedules import KINDS, NOTHING, RACE
 
     found = {report.nodeid: told for report in reports if (told := getattr(report, FINDING, None))}
     terminalreporter.section("schedules of Quorate")

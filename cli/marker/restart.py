@@ -25,8 +25,9 @@ def is_needed(config: pytest.Config) -> bool:
 
 def later(config: pytest.Config, schedules: Iterable[str]) -> None:
     """End the session without a summary. The seed is that of the first saved schedule, or 0."""
-    from ...checkers.code.interleaving.result import SavedSchedule
-    from ...support.errors import UsageError
+    from quorate.checkers.code.interleaving.result import SavedSchedule
+    from quorate.support.errors import UsageError
+
     from ..terminal.hash_seed import first_seed
 
     seeds = []

@@ -23,10 +23,11 @@ from typing import Any
 
 import pytest
 
-from ...checkers.code.interleaving.timing import TimingAssumptions
-from ...harness.event_loop.loop import SimulatedLoop
-from ...harness.event_loop.schedule import CANCEL
-from ...harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted, here
+from quorate.checkers.code.interleaving.timing import TimingAssumptions
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import CANCEL
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted, here
+
 from .driver import Driver, has_driver
 from .fixtures import forget_loops
 from .kinds import is_async

@@ -11,19 +11,20 @@ from typing import Any
 
 import pytest
 
-from ...api.judging.schedules import (
+from quorate.api.judging.schedules import (
     NOTHING,
     UNDELAYED,
     UNSCHEDULED,
     ScheduleJudgement,
     judge_schedules,
 )
-from ...checkers.code.interleaving import Interleaving
-from ...harness.event_loop.scheduler import AbortKind
-from ...harness.servers.leases import expecting_writes
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.checkers.code.interleaving import Interleaving
+from quorate.harness.event_loop.scheduler import AbortKind
+from quorate.harness.servers.leases import expecting_writes
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+
 from ..plugin import doubt_properties, from_root
 from . import kinds
 from .driver import has_driver

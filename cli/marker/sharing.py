@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ...harness.user_errors import is_own
+from quorate.harness.user_errors import is_own
 
 _MOST_OBJECTS = 5000  # of one fixture, the nearest first
 _CODE = type, ModuleType, FunctionType, CodeType, FrameType

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...api.catalog.settings import assignments
-from ...api.running.campaign_verdict import (
+from quorate.api.catalog.settings import assignments
+from quorate.api.running.campaign_verdict import (
     cause_in,
     coverage_line,
     decisive,
@@ -20,26 +20,27 @@ from ...api.running.campaign_verdict import (
     timeline_lines,
     value_lines,
 )
-from ...api.running.conform import ConformanceReport
-from ...api.running.second_opinion import remarks_on
-from ...checkers.code.stages import CampaignStage
-from ...support.omissions import OmissionKind, limits_among
-from ...support.plurals import counted
-from ...traces.display.diagram import sketch, steps_heading
-from ...traces.display.fitting import Line
-from ...traces.display.render import trace_lines
-from ...traces.formatting import step_text
+from quorate.api.running.conform import ConformanceReport
+from quorate.api.running.second_opinion import remarks_on
+from quorate.checkers.code.stages import CampaignStage
+from quorate.support.omissions import OmissionKind, limits_among
+from quorate.support.plurals import counted
+from quorate.traces.display.diagram import sketch, steps_heading
+from quorate.traces.display.fitting import Line
+from quorate.traces.display.render import trace_lines
+from quorate.traces.formatting import step_text
+
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
 from .checks import title
 
 if TYPE_CHECKING:
-    from ...checkers.code.conformance import Conformance, DivergenceGroup
+    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
-    from ...checkers.code.conformance.result import REMARKED
+    from quorate.checkers.code.conformance.result import REMARKED
 
     result = report.result
     first = decisive(result)

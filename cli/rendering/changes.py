@@ -7,9 +7,10 @@ from functools import partial
 
 from rich.text import Text
 
-from ...reports.changes import change_text
-from ...reports.contents import ChangeReview
-from ...traces.display.diagram import sketch
+from quorate.reports.changes import change_text
+from quorate.reports.contents import ChangeReview
+from quorate.traces.display.diagram import sketch
+
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, more
 

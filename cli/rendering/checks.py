@@ -8,13 +8,13 @@ from functools import partial
 
 from rich.text import Text
 
-from ...api.catalog.model import Model
-from ...api.catalog.named_code import replay_command
-from ...api.catalog.settings import CheckSettings, assignments, non_defaults
-from ...api.running.check_verdict import after_steps, when
-from ...api.running.pitfalls import PITFALLS
-from ...api.running.results import CheckReport, left_out_by_refinements
-from ...checkers.result import (
+from quorate.api.catalog.model import Model
+from quorate.api.catalog.named_code import replay_command
+from quorate.api.catalog.settings import CheckSettings, assignments, non_defaults
+from quorate.api.running.check_verdict import after_steps, when
+from quorate.api.running.pitfalls import PITFALLS
+from quorate.api.running.results import CheckReport, left_out_by_refinements
+from quorate.checkers.result import (
     CheckResult,
     PropertyVerdict,
     RandomSearchCoverage,
@@ -22,19 +22,20 @@ from ...checkers.result import (
     Violation,
     premises,
 )
-from ...checkers.specs.growth import growth_note
-from ...language.base.diagnostics import render
-from ...language.obstacles import obstacle_lines
-from ...support.memory import size
-from ...support.omissions import Omission, limits_among, sentences
-from ...support.plurals import counted
-from ...traces.claims.explanation import explain_violation
-from ...traces.claims.verification import variables_read
-from ...traces.display.diagram import sketch
-from ...traces.display.fitting import Line
-from ...traces.display.printing import printed
-from ...traces.display.render import trace_lines
-from ...traces.trace import OF_RUNS, Setting, Trace, setting_text
+from quorate.checkers.specs.growth import growth_note
+from quorate.language.base.diagnostics import render
+from quorate.language.obstacles import obstacle_lines
+from quorate.support.memory import size
+from quorate.support.omissions import Omission, limits_among, sentences
+from quorate.support.plurals import counted
+from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.claims.verification import variables_read
+from quorate.traces.display.diagram import sketch
+from quorate.traces.display.fitting import Line
+from quorate.traces.display.printing import printed
+from quorate.traces.display.render import trace_lines
+from quorate.traces.trace import OF_RUNS, Setting, Trace, setting_text
+
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window

@@ -8,11 +8,12 @@ from functools import partial
 
 from rich.text import Text
 
-from ...api.running.replay_verdict import ReplayedFile
-from ...reports.summaries import NodeFailureSummary, NodeSummary
-from ...support.results import Status
-from ...traces.display.diagram import sketch
-from ...traces.display.fitting import clipped
+from quorate.api.running.replay_verdict import ReplayedFile
+from quorate.reports.summaries import NodeFailureSummary, NodeSummary
+from quorate.support.results import Status
+from quorate.traces.display.diagram import sketch
+from quorate.traces.display.fitting import clipped
+
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, verdict, window
 

@@ -8,25 +8,26 @@ from functools import partial
 
 from rich.text import Text
 
-from ...api.catalog.settings import assignments, non_defaults
-from ...api.running.campaign_verdict import difference_lines
-from ...api.running.causes import cause_of
-from ...api.running.replay_verdict import FinishedReplay, ReplayedFile
-from ...harness.flaw_findings import FlawEvidence
-from ...harness.judgement import has_mistake
-from ...harness.repairs import is_repaired
-from ...harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
-from ...support.omissions import limits_among, sentences
-from ...support.plurals import counted
-from ...support.results import Status
-from ...traces.claims.explanation import explain_violation
-from ...traces.display.contrasts import contrast
-from ...traces.display.diagram import sketch, steps_heading
-from ...traces.display.fitting import Line, clipped
-from ...traces.display.printing import printed
-from ...traces.display.statements import statement_lines
-from ...traces.statements import StatementRow
-from ...traces.trace import Outcome
+from quorate.api.catalog.settings import assignments, non_defaults
+from quorate.api.running.campaign_verdict import difference_lines
+from quorate.api.running.causes import cause_of
+from quorate.api.running.replay_verdict import FinishedReplay, ReplayedFile
+from quorate.harness.flaw_findings import FlawEvidence
+from quorate.harness.judgement import has_mistake
+from quorate.harness.repairs import is_repaired
+from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
+from quorate.support.omissions import limits_among, sentences
+from quorate.support.plurals import counted
+from quorate.support.results import Status
+from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.display.contrasts import contrast
+from quorate.traces.display.diagram import sketch, steps_heading
+from quorate.traces.display.fitting import Line, clipped
+from quorate.traces.display.printing import printed
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Outcome
+
 from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import ScreenSection, more, verdict, window
 

@@ -6,7 +6,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ...support.suggestions import unknown
+from quorate.support.suggestions import unknown
 
 _PROTOCOL = "talks to Quorate; keep it as it is"
 _JSON = "reads and writes JSON; keep it as it is"

@@ -10,15 +10,16 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from string import Template
 
-from ...api.catalog.loading import PROJECT
-from ...api.catalog.modules import find_module, module_model
-from ...language.base.diagnostics import SpecErrors
-from ...language.base.kinds import Kind
-from ...language.ir.nodes import Action
-from ...language.tlaplus.instance import ModuleInstance
-from ...language.values.labels import Trap
-from ...support.errors import UsageError
-from ...traces.plain_values import plain
+from quorate.api.catalog.loading import PROJECT
+from quorate.api.catalog.modules import find_module, module_model
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import Kind
+from quorate.language.ir.nodes import Action
+from quorate.language.tlaplus.instance import ModuleInstance
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.traces.plain_values import plain
+
 from .project import TEMPLATE, ProjectScaffold, ScaffoldFile, configure
 
 _KIND_BY_WORD = {

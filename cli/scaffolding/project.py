@@ -9,13 +9,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from string import Template
 
-from ...api.catalog.configuration import configured
-from ...api.catalog.loading import PROJECT
-from ...api.catalog.manifest import read_table
-from ...api.catalog.schema import schema_text
-from ...support import toml
-from ...support.errors import UsageError
-from ...support.installation import ROOT
+from quorate.api.catalog.configuration import configured
+from quorate.api.catalog.loading import PROJECT
+from quorate.api.catalog.manifest import read_table
+from quorate.api.catalog.schema import schema_text
+from quorate.support import toml
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
+
 from . import requirement
 from .languages import language_named
 

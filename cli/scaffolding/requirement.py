@@ -9,7 +9,7 @@ import string
 import subprocess
 from urllib.parse import quote, urlsplit
 
-from ...support.installation import ROOT
+from quorate.support.installation import ROOT
 
 DISTRIBUTION = "quorate-protocol-checker"
 UNKNOWN = "git+https://HOST/PATH.git@COMMIT"

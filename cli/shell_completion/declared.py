@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import typer
 
-from ...api.catalog import registry
-from ...api.catalog.layers import layers_of
-from ...api.running.engines import ENGINES
+from quorate.api.catalog import registry
+from quorate.api.catalog.layers import layers_of
+from quorate.api.running.engines import ENGINES
+
 from ..commands.table import COMMANDS, app, load_command
 from ..scaffolding.languages import LANGUAGES
 from .names import ModelCompletions, Words
@@ -36,11 +37,11 @@ def _choices(metavar: str) -> list[str]:
         case "LANGUAGE":
             return list(LANGUAGES)
         case "TARGET":
-            from ...api.catalog.targets import built_in_targets
+            from quorate.api.catalog.targets import built_in_targets
 
             return list(built_in_targets())
         case "PROTOCOL":
-            from ...runtime.node.service import built_in
+            from quorate.runtime.node.service import built_in
 
             return built_in()
     return [word for word in metavar.split("|") if word.islower()]

@@ -9,8 +9,9 @@ import os
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from ...checkers.specs.explorer.jit import cache
-from ...support.installation import ROOT
+from quorate.checkers.specs.explorer.jit import cache
+from quorate.support.installation import ROOT
+
 from .names import ModelCompletions
 from .names import Words as Words
 

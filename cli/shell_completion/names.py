@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
-    from ...api.catalog.manifest import Manifest
+    from quorate.api.catalog.manifest import Manifest
 
 Words = dict[str, str]
 """Completions, each with a description or ""."""

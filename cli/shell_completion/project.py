@@ -6,13 +6,14 @@ import ast
 import contextlib
 from pathlib import Path
 
-from ...api.catalog.loading import split_module
-from ...api.catalog.manifest import Manifest, load
-from ...api.catalog.projects import project_of
-from ...language.base.diagnostics import SpecErrors
-from ...language.declare.flaws import manifest_beside
-from ...support.errors import UsageError
-from ...support.files import read_python
+from quorate.api.catalog.loading import split_module
+from quorate.api.catalog.manifest import Manifest, load
+from quorate.api.catalog.projects import project_of
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.flaws import manifest_beside
+from quorate.support.errors import UsageError
+from quorate.support.files import read_python
+
 from .names import ModelCompletions, Words
 
 _CLAIMS = ("invariant", "witness", "step_", "always_", "eventually", "leads_to", "refines")
@@ -46,8 +47,8 @@ def names(model: str) -> ModelCompletions:
 
 
 def _of_module(module: Path, cfg: str, manifest: Manifest | None) -> ModelCompletions:
-    from ...language.tlaplus.modules.finding import text_of
-    from ...language.tlaplus.syntax.configuration import parse_configuration
+    from quorate.language.tlaplus.modules.finding import text_of
+    from quorate.language.tlaplus.syntax.configuration import parse_configuration
 
     found = ModelCompletions.of(manifest)
     file = module.parent / cfg if cfg else module.with_suffix(".cfg")

@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from importlib import import_module
 
-from ...api.observer import Observer, ProgressMeter
-from ...support.escaping import plain
+from quorate.api.observer import Observer, ProgressMeter
+from quorate.support.escaping import plain
+
 from .progress import ProgressDisplay
 from .stages import doing, erase
 

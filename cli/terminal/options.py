@@ -12,9 +12,10 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.specs.second_opinion.budgets import confirm_seconds
-from ...support.errors import UsageError
-from ...support.suggestions import brief
+from quorate.checkers.specs.second_opinion.budgets import confirm_seconds
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief
+
 from .detail import Verbosity, detailed
 
 

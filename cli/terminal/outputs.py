@@ -12,12 +12,13 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...api.folders import UnwritablePath, as_warnings, require_file
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.files import write_whole
-from ...support.omissions import Omission, omission_keys
-from ...support.passwords import without_passwords
+from quorate.api.folders import UnwritablePath, as_warnings, require_file
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.files import write_whole
+from quorate.support.omissions import Omission, omission_keys
+from quorate.support.passwords import without_passwords
+
 from .interrupts import answered
 from .observer import say
 from .spec_errors import collecting_spec_errors, take_spec_errors
@@ -25,7 +26,7 @@ from .stages import erase
 from .status import result_is_in, tolerating_closed_output
 
 if TYPE_CHECKING:
-    from ...api.results import Result
+    from quorate.api.results import Result
 
 
 class OutputTarget:

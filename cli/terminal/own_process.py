@@ -7,9 +7,10 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 from typing import NoReturn
 
-from ...support.limits import LimitReached
-from ...support.omissions import Omission, doubt_lines
-from ...support.results import Status
+from quorate.support.limits import LimitReached
+from quorate.support.omissions import Omission, doubt_lines
+from quorate.support.results import Status
+
 from . import stages
 from .interrupts import is_quorate_command
 from .observer import say
@@ -23,9 +24,9 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
     """Return only in the fork. If that hangs or dies, the command says so and is inconclusive."""
     if not is_quorate_command():
         return
-    from ...api.apart.supervision import SupervisedFork
-    from ...harness.outside import stall_doubts
-    from ...support.stalls import WorkerStalled
+    from quorate.api.apart.supervision import SupervisedFork
+    from quorate.harness.outside import stall_doubts
+    from quorate.support.stalls import WorkerStalled
 
     has_quit = share_status()
     was_speaking = stages.speaks()

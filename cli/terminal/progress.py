@@ -9,21 +9,22 @@ import shutil
 import sys
 from typing import TYPE_CHECKING, Self
 
-from ...api.observer import ProgressMeter, figures_line
-from ...checkers.result import SymmetryObstacle
-from ...checkers.specs.growth import growth_note
-from ...support.escaping import plain
-from ...support.files import from_here
-from ...support.limits import Deadline
-from ...support.memory import size
-from ...support.system import machine_memory
+from quorate.api.observer import ProgressMeter, figures_line
+from quorate.checkers.result import SymmetryObstacle
+from quorate.checkers.specs.growth import growth_note
+from quorate.support.escaping import plain
+from quorate.support.files import from_here
+from quorate.support.limits import Deadline
+from quorate.support.memory import size
+from quorate.support.system import machine_memory
+
 from .detail import is_quiet
 from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
-    from ...api.observer import Adviser
-    from ...checkers.specs.explorer.bfs.search import SearchProgress as Figures
-    from ...checkers.specs.explorer.forecast import SearchForecast
+    from quorate.api.observer import Adviser
+    from quorate.checkers.specs.explorer.bfs.search import SearchProgress as Figures
+    from quorate.checkers.specs.explorer.forecast import SearchForecast
 
 _PLAIN_EVERY = 10.0  # seconds between lines in a log
 _LONG = 5.0  # seconds of a search before its first forecast
@@ -111,7 +112,9 @@ class ProgressDisplay(ProgressMeter):
         self._write(figures_line(figures))
 
     def _forecast(self, figures: Figures) -> None:
-        from ...checkers.specs.explorer.forecast import forecast  # small checks do not pay for it
+        from quorate.checkers.specs.explorer.forecast import (
+            forecast,  # small checks do not pay for it
+        )
 
         if figures.seconds >= self._due and figures.distinct >= _FEWEST:
             self.tell(expected(forecast(figures, self._before), machine_memory()))

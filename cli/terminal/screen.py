@@ -12,18 +12,19 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 from rich.cells import cell_len
 from rich.text import Text
 
-from ...support.omissions import doubt_lines
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
-from ...traces.display.render import console_for, print_lines
+from quorate.support.omissions import doubt_lines
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult, Status
+from quorate.traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
+from quorate.traces.display.render import console_for, print_lines
+
 from .detail import is_quiet, is_verbose
 from .outputs import JsonOutput
 from .stages import end
 from .status import tolerating_closed_output
 
 if TYPE_CHECKING:
-    from ...api.results import Result
+    from quorate.api.results import Result
 
 ScreenSection = Line | Callable[[TextSizeLimit], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""

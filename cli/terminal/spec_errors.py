@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
-from ...api.spec_errors import SpecErrorEntry, distinct_errors
+from quorate.api.spec_errors import SpecErrorEntry, distinct_errors
 
 _collectors: list[list[SpecErrorEntry]] = []
 

@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from ...support.escaping import plain
+from quorate.support.escaping import plain
 
 _SILENCE = 1.0  # seconds before a new stage is reported
 _AGAIN = 10.0  # seconds before it is repeated

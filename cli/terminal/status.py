@@ -12,16 +12,17 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import NoReturn, ParamSpec
 
-from ...api.observer import observed_by
-from ...api.spec_errors import entries_of
-from ...checkers.errors import SpecProblem
-from ...language.base.diagnostics import SpecErrors
-from ...language.ir.capacity import OutOfCapacity
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.limits import LimitReached
-from ...support.memory import is_out_of_memory
-from ...support.results import CommandResult, Status
+from quorate.api.observer import observed_by
+from quorate.api.spec_errors import entries_of
+from quorate.checkers.errors import SpecProblem
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.limits import LimitReached
+from quorate.support.memory import is_out_of_memory
+from quorate.support.results import CommandResult, Status
+
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
 from .observer import TerminalObserver, say

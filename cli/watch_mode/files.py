@@ -17,9 +17,9 @@ from importlib.util import cache_from_source, source_from_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...api.catalog.loading import project_root
-from ...checkers.specs.explorer.jit.cache import cache_directory
-from ...support.installation import ROOT
+from quorate.api.catalog.loading import project_root
+from quorate.checkers.specs.explorer.jit.cache import cache_directory
+from quorate.support.installation import ROOT
 
 Stamp = list[int] | list[str] | None
 """Identifies a file's version, or lists a folder's names. None if there is no such thing."""

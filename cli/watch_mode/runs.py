@@ -12,10 +12,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ...support import lifeline
-from ...support.files import from_here
-from ...support.programs import SupervisedProcess
-from ...support.results import CommandResult, Status
+from quorate.support import lifeline
+from quorate.support.files import from_here
+from quorate.support.programs import SupervisedProcess
+from quorate.support.results import CommandResult, Status
+
 from ..terminal.observer import say
 from .files import (
     SOURCES,

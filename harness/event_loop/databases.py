@@ -11,7 +11,8 @@ from functools import cache, partial
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
-from ...support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from .resources import Point, PointKind
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-from ...support.plurals import counted
+from quorate.support.plurals import counted
 
 Place = tuple[int, str]
 """The number of a folder and a name in it, which are the same in each run."""

@@ -11,7 +11,8 @@ from functools import partial
 from types import CoroutineType, FunctionType
 from typing import Any
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from .frames import await_stack, innermost_line, is_own
 from .machines import Machines
 from .plain_hosts import as_host, named

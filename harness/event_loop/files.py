@@ -15,8 +15,9 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from ...support.omissions import Omission, OmissionKind
-from ...support.plurals import counted
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind

@@ -34,7 +34,8 @@ from functools import cache, partial, wraps
 from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
-from ...language.base.sources import file_of_globals
+from quorate.language.base.sources import file_of_globals
+
 from ..servers.postgres import pool
 from ..user_errors import is_own
 from . import escapes, hosts

@@ -14,7 +14,8 @@ from functools import partial, wraps
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ...language.base.sources import file_of_globals
+from quorate.language.base.sources import file_of_globals
+
 from .frames import function_name, is_own
 from .schedule import mortal_functions
 from .scheduler import TASK_GROUP, Scheduler, TaskGroup, here

@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Protocol
 
-from ...support.omissions import Omission
+from quorate.support.omissions import Omission
+
 from .scheduler import TaskGroup
 
 

@@ -12,14 +12,15 @@ from enum import Enum
 from functools import partial
 from typing import Any, cast
 
-from ...language.cpython.library import is_frozen
-from ...language.declare.processes import ProcessStep
-from ...language.values.core import Node
-from ...language.values.labels import Label
-from ...traces.differences import state_differences
-from ...traces.formatting import show
-from ...traces.partial_states import Named
-from ...traces.trace import Setting
+from quorate.language.cpython.library import is_frozen
+from quorate.language.declare.processes import ProcessStep
+from quorate.language.values.core import Node
+from quorate.language.values.labels import Label
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import show
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
+
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from .frames import await_stack, innermost_line
 from .loop import SimulatedLoop

@@ -16,7 +16,8 @@ from logging import Logger
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ...language.base.sources import module_file
+from quorate.language.base.sources import module_file
+
 from ..user_errors import is_own
 from .scheduler import here
 

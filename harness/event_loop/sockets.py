@@ -15,7 +15,8 @@ from functools import lru_cache, partial
 from select import POLLIN, POLLOUT
 from typing import Any, NoReturn, Protocol
 
-from ...support.system import is_served
+from quorate.support.system import is_served
+
 from .frames import caller
 from .schedule import LOSS
 from .scheduler import PendingEvent, Scheduler, TaskGroup, here, unscheduled

@@ -6,12 +6,12 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from ...language.base.kinds import Kind
-from ...language.values.core import Value
-from ...language.values.labels import Label
-from ...language.values.tla import TlaVariable
-from ...support.omissions import Omission, OmissionKind
-from ...traces.differences import (
+from quorate.language.base.kinds import Kind
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaVariable
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import (
     FieldDiff,
     differences,
     first_text,
@@ -19,8 +19,9 @@ from ...traces.differences import (
     state_differences,
     tla_differences,
 )
-from ...traces.formatting import record_fields, show
-from ...traces.partial_states import IGNORE, AnyOf, Named
+from quorate.traces.formatting import record_fields, show
+from quorate.traces.partial_states import IGNORE, AnyOf, Named
+
 from ..coroutines.background import by_function
 from .result_record import ResultRecord
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ...language.instance import Instance
-from ...language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
-from ...language.semantics import SAFETY
-from ...language.values.labels import Label
-from ...traces.partial_states import IGNORE, AnyOf, Named
-from ...traces.trace import Trace
+from quorate.language.instance import Instance
+from quorate.language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
+from quorate.language.semantics import SAFETY
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import IGNORE, AnyOf, Named
+from quorate.traces.trace import Trace
+
 from .coverage import shows_anything
 
 HIDDEN = (type(IGNORE), AnyOf)

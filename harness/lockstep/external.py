@@ -5,9 +5,10 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 
-from ...language.semantics import Semantics
-from ...language.values.core import Value
-from ...traces.trace import Setting
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import Value
+from quorate.traces.trace import Setting
+
 from ..adapter import Control, Session
 
 

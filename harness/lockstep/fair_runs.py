@@ -10,18 +10,19 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...language.evaluation.evaluator import IREvaluator
-from ...language.ir.nodes import Fairness, Kind
-from ...language.ir.walk import state_written
-from ...language.progress import FairnessObligation, obligations_met
-from ...language.semantics import OutlineSemantics
-from ...language.values.core import Node
-from ...language.values.labels import Label, Trap
-from ...traces.claims.lassos import LassoCycle, obligations_of
-from ...traces.differences import state_differences
-from ...traces.formatting import step_text
-from ...traces.partial_states import Named
-from ...traces.trace import Outcome
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.ir.nodes import Fairness, Kind
+from quorate.language.ir.walk import state_written
+from quorate.language.progress import FairnessObligation, obligations_met
+from quorate.language.semantics import OutlineSemantics
+from quorate.language.values.core import Node
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.claims.lassos import LassoCycle, obligations_of
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome
+
 from ..adapter import RunningTimer
 from .session_run import BY_ENVIRONMENT, UNAIMED, ReplayStopped, SessionRun
 from .torn_steps import steps_from

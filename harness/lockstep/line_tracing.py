@@ -18,12 +18,13 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from ...language.ir.nodes import SpecIR
-from ...language.values.labels import Label
-from ...traces.differences import state_differences
-from ...traces.partial_states import Named
-from ...traces.statements import StatementRow
-from ...traces.trace import Outcome, Trace
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.values.labels import Label
+from quorate.traces.differences import state_differences
+from quorate.traces.partial_states import Named
+from quorate.traces.statements import StatementRow
+from quorate.traces.trace import Outcome, Trace
+
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
 from ..event_loop.scheduler import here

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from ...language.values.core import State
-from ...language.values.labels import Label
-from ...support.omissions import Omission, OmissionKind
-from ...traces.differences import FieldDiff
-from ...traces.formatting import show, step_text
-from ...traces.trace import KeyedSteps, Setting
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import FieldDiff
+from quorate.traces.formatting import show, step_text
+from quorate.traces.trace import KeyedSteps, Setting
 
 
 @dataclass(frozen=True)

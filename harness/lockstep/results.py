@@ -8,21 +8,22 @@ from enum import Enum
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from ...language.semantics import Semantics, is_untyped
-from ...language.values.core import Node, Value
-from ...language.values.labels import Label, Trap
-from ...traces.differences import FieldDiff, differences, state_differences
-from ...traces.formatting import show
-from ...traces.partial_states import Named
-from ...traces.trace import Setting
+from quorate.language.semantics import Semantics, is_untyped
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.differences import FieldDiff, differences, state_differences
+from quorate.traces.formatting import show
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
+
 from ..adapter import AnyAdapter, Control
 from .external import ExternalAdapter, ExternalResult
 from .result_record import ResultRecord, ReturningRun
 
 if TYPE_CHECKING:
-    from ...language.cpython.machine import SpecMachine
-    from ...language.cpython.snapshots import Snapshot
-    from ...language.machine import MachineStep
+    from quorate.language.cpython.machine import SpecMachine
+    from quorate.language.cpython.snapshots import Snapshot
+    from quorate.language.machine import MachineStep
 
 _KEPT = 1 << 16  # steps whose results are kept in memory
 

@@ -18,12 +18,13 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
-from ...language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, move_of
-from ...language.ir.nodes import Kind as StepKind
-from ...language.values.labels import Label
-from ...traces.differences import state_differences
-from ...traces.partial_states import IGNORE, Named
-from ...traces.trace import Setting
+from quorate.language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, move_of
+from quorate.language.ir.nodes import Kind as StepKind
+from quorate.language.values.labels import Label
+from quorate.traces.differences import state_differences
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Setting
+
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
 from ..event_loop.loop import DeterministicTask, SimulatedLoop

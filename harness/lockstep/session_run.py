@@ -13,20 +13,21 @@ from copy import deepcopy
 from functools import wraps
 from typing import TYPE_CHECKING, Any, Concatenate, NamedTuple, ParamSpec, Protocol, TypeVar, cast
 
-from ...language.declare.processes import ALL_ENDED, ProcessTable
-from ...language.ir.nodes import Kind, SpecIR
-from ...language.ir.types import is_string
-from ...language.ir.walk import types_of
-from ...language.semantics import Semantics
-from ...language.values.labels import Label
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.plurals import counted
-from ...support.stalls import OVERTIME, abandon_thread, charged_time, ending_within
-from ...traces.differences import FieldDiff, state_differences
-from ...traces.formatting import show, step_text
-from ...traces.partial_states import Named
-from ...traces.trace import Outcome, Setting, Trace
+from quorate.language.declare.processes import ALL_ENDED, ProcessTable
+from quorate.language.ir.nodes import Kind, SpecIR
+from quorate.language.ir.types import is_string
+from quorate.language.ir.walk import types_of
+from quorate.language.semantics import Semantics
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.plurals import counted
+from quorate.support.stalls import OVERTIME, abandon_thread, charged_time, ending_within
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome, Setting, Trace
+
 from .. import outside
 from ..adapter import (
     Adapter,

@@ -6,14 +6,15 @@ import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
-from ...language.ir.nodes import Kind
-from ...language.semantics import Semantics
-from ...language.values.core import FrozenBag, FrozenMap, State, Value
-from ...language.values.labels import Label, Trap
-from ...language.values.tla import TlaSequence
-from ...traces.differences import FieldDiff, state_differences
-from ...traces.formatting import show
-from ...traces.partial_states import Named
+from quorate.language.ir.nodes import Kind
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.language.values.tla import TlaSequence
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.formatting import show
+from quorate.traces.partial_states import Named
+
 from ..adapter import TornStep
 
 NETWORK_NAME = re.compile(

@@ -6,9 +6,10 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar
 
-from ...support.errors import UsageError
-from ...support.suggestions import brief
-from ...traces.trace import Setting
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief
+from quorate.traces.trace import Setting
+
 from ..user_errors import error_line
 from .copies import copied
 from .events import ClientAnswer, ClusterSetup, NodeSystem, Request

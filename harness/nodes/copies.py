@@ -9,9 +9,9 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from ...language.values.core import Node
-from ...support.errors import UsageError
-from ...traces.partial_states import IGNORE
+from quorate.language.values.core import Node
+from quorate.support.errors import UsageError
+from quorate.traces.partial_states import IGNORE
 
 _ATOMS = frozenset({int, bool, str, float, bytes, type(None), Node, type(IGNORE)})
 

@@ -9,9 +9,10 @@ from itertools import groupby
 from random import Random
 from typing import Any, Generic, TypeVar
 
-from ...runtime import contract
-from ...runtime.storage import MemoryLog
-from ...support.errors import UsageError
+from quorate.runtime import contract
+from quorate.runtime.storage import MemoryLog
+from quorate.support.errors import UsageError
+
 from ..user_errors import error_line
 from .base import ClientRequest, FreeNode, introduce
 from .events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, NodeSystem, Outgoing, Reaction

@@ -12,8 +12,9 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from ...support.errors import UsageError
-from ...traces.trace import Setting
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting
+
 from .options import NodeOptions
 
 if TYPE_CHECKING:

@@ -8,7 +8,8 @@ import signal
 import threading
 from types import FrameType
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..user_errors import is_foreign, place
 
 PATIENCE = 20.0

@@ -6,8 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any
 
-from ...support.errors import UsageError
-from ...support.suggestions import brief, unknown
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, unknown
+
 from ..guarantees import NetworkGuarantee
 
 ANSWERS = ("register", "counter", "spec")

@@ -6,7 +6,8 @@ import os
 import traceback
 from collections.abc import Sequence
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..user_errors import is_users, place
 
 _FRAMES = 12

@@ -7,8 +7,9 @@ from collections.abc import Mapping
 from traceback import walk_tb
 from typing import Any
 
-from ...support.errors import UsageError
-from ...support.suggestions import brief, unknown
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, unknown
+
 from .base import (
     ClientRequest,
     FreeNode,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ...traces.partial_states import IGNORE
+from quorate.traces.partial_states import IGNORE
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,8 @@ from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ...support.suggestions import unknown
+from quorate.support.suggestions import unknown
+
 from ..guarantees import NetworkGuarantee
 from ..simulation.session import RAISES
 from ..simulation.steps import CrashPoint

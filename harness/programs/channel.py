@@ -11,10 +11,11 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.programs import SupervisedProcess
-from ...support.suggestions import suggestion
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess
+from quorate.support.suggestions import suggestion
+
 from .error_output import ErrorOutput, ending, quoted
 
 Shape = Mapping[str, type]

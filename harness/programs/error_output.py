@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 import signal
 
-from ...support.errors import abridged
-from ...support.escaping import plain
+from quorate.support.errors import abridged
+from quorate.support.escaping import plain
 
 _KEPT_BYTES = 1 << 16
 _SHOWN_LINES = 20

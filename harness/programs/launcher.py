@@ -13,9 +13,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.programs import SupervisedProcess, scratch_folder
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess, scratch_folder
+
 from ..nodes.options import NodeOptions
 from .channel import OUT_OF_STEP, Channel, ProgramDied, ProgramError, encode
 from .error_output import ErrorOutput, ending, quoted, quoted_lines

@@ -11,10 +11,11 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Self, cast
 
-from ...language.semantics import Semantics, is_untyped
-from ...support.errors import UsageError
-from ...support.suggestions import brief
-from ...traces.trace import Setting
+from quorate.language.semantics import Semantics, is_untyped
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief
+from quorate.traces.trace import Setting
+
 from ..lockstep.external import ExternalAdapter
 from ..nodes.events import ClusterSetup, NodeSystem
 from .channel import ProgramError

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ...language.observable.reported.protocol import WrongReport
-from ...language.values.core import Value
-from ...language.values.labels import Label
-from ...support.suggestions import unknown
-from ...traces.partial_states import Named
-from ...traces.trace import Setting
+from quorate.language.observable.reported.protocol import WrongReport
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.support.suggestions import unknown
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
+
 from ..adapter import StepRefused
 from ..user_errors import RemoteException
 from .channel import ProgramDied, Shape, encode

@@ -6,18 +6,19 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ...language.cpython.machine import SpecMachine
-from ...language.observable.reported import ReportStyle, as_argument
-from ...language.observable.reported.containers import pairs_of
-from ...language.observable.reported.of_class import ReportedClass
-from ...language.observable.reported.scalars import tagged
-from ...language.values.core import FrozenMap, Node, Value
-from ...language.values.enums import name_of
-from ...language.values.frozen_dicts import OrderedItems
-from ...language.values.reported import Unknown, has_unknown
-from ...language.values.tuples import Row, field_names, has_fields, is_row, rebuilt
-from ...traces.partial_states import IGNORE
-from ...traces.plain_values import plain, stands_for
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.observable.reported import ReportStyle, as_argument
+from quorate.language.observable.reported.containers import pairs_of
+from quorate.language.observable.reported.of_class import ReportedClass
+from quorate.language.observable.reported.scalars import tagged
+from quorate.language.values.core import FrozenMap, Node, Value
+from quorate.language.values.enums import name_of
+from quorate.language.values.frozen_dicts import OrderedItems
+from quorate.language.values.reported import Unknown, has_unknown
+from quorate.language.values.tuples import Row, field_names, has_fields, is_row, rebuilt
+from quorate.traces.partial_states import IGNORE
+from quorate.traces.plain_values import plain, stands_for
+
 from ..lockstep.external import ExternalResult
 from .channel import encode
 from .error_output import quoted

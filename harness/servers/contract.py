@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import Protocol
 
-from ...support.omissions import Omission
+from quorate.support.omissions import Omission
 
 Address = tuple[str, int] | str
 """A host and a port, or the path of a Unix socket."""

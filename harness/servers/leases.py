@@ -7,9 +7,10 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Protocol
 
-from ...support.keeper import family
-from ...support.omissions import OmissionKind
-from ...support.stalls import excused
+from quorate.support.keeper import family
+from quorate.support.omissions import OmissionKind
+from quorate.support.stalls import excused
+
 from ..outside import OutsideRecord, current_record, note_omission
 from .contract import Address
 from .turns import turn

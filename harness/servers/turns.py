@@ -17,8 +17,9 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ...support.limits import Deadline
-from ...support.stalls import excused
+from quorate.support.limits import Deadline
+from quorate.support.stalls import excused
+
 from .contract import Unschedulable
 
 PATIENCE = 90.0

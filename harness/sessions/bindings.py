@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 
-from ...language.values.core import Value
+from quorate.language.values.core import Value
+
 from ..adapter import StepRefused
 
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ...language.ir.nodes import Kind
-from ...traces.trace import Setting
+from quorate.language.ir.nodes import Kind
+from quorate.traces.trace import Setting
+
 from .networks import FifoNetwork, StepArguments
 from .session import CoreSession
 from .site import NodeUnderTest

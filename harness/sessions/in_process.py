@@ -6,8 +6,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from ...language.ir.nodes import Kind
-from ...traces.trace import Setting
+from quorate.language.ir.nodes import Kind
+from quorate.traces.trace import Setting
+
 from ..adapter import Control
 from .session import CoreSession
 from .vocabulary import Vocabulary

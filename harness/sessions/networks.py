@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Protocol, Self, TypeVar, runtime_checkable
 
-from ...language.values.core import FrozenBag, Value
+from quorate.language.values.core import FrozenBag, Value
+
 from ..adapter import StepRefused
 from .site import has
 

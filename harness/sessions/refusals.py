@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
-from ...traces.partial_states import Named
+from quorate.traces.partial_states import Named
 
 
 @dataclass

@@ -6,7 +6,8 @@ from collections.abc import Coroutine, Iterable
 from copy import deepcopy
 from typing import Any, TypeVar
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..coroutines import never_ran
 
 T = TypeVar("T")

@@ -7,7 +7,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, ClassVar, TypeVar
 
-from ...traces.trace import Setting
+from quorate.traces.trace import Setting
+
 from ..log_map import Line, LogMap, Numbered, consistent_cut
 
 T = TypeVar("T")

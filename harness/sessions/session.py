@@ -8,14 +8,15 @@ from contextlib import suppress
 from copy import copy, deepcopy
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
-from ...language import Node
-from ...language.ir.nodes import Kind
-from ...language.values.core import Value
-from ...language.values.labels import Label
-from ...runtime.storage import MemoryLog, StorageLog
-from ...support.errors import UsageError
-from ...traces.partial_states import Named
-from ...traces.trace import Setting
+from quorate.language import Node
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.runtime.storage import MemoryLog, StorageLog
+from quorate.support.errors import UsageError
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
+
 from ..adapter import RunningTimer, StepRefused, TornStep
 from .bindings import OpaqueValueBindings
 from .clients import ClientHistory

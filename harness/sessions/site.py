@@ -7,8 +7,9 @@ from copy import copy, deepcopy
 from dataclasses import dataclass, field, fields
 from typing import Any, TypeVar
 
-from ...runtime import contract
-from ...runtime.storage import MemoryLog, StorageLog
+from quorate.runtime import contract
+from quorate.runtime.storage import MemoryLog, StorageLog
+
 from ..adapter import StepRefused
 
 T = TypeVar("T")

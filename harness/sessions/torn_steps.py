@@ -7,10 +7,11 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
 
-from ...language.values.core import Value
-from ...language.values.labels import Label
-from ...runtime.storage import MemoryLog
-from ...traces.partial_states import Named
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.runtime.storage import MemoryLog
+from quorate.traces.partial_states import Named
+
 from ..adapter import StepRefused, TornStep
 from .networks import StepArguments
 from .site import NodeUnderTest

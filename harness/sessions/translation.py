@@ -8,17 +8,18 @@ from enum import Enum
 from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
-from ...language import Node, Spec
-from ...language.ir import types
-from ...language.ir.unions import is_mixed
-from ...language.runtime.frozen import freeze
-from ...language.schema.shape import SpecSchema, parameter_attributes, shape_of
-from ...language.values.core import FrozenBag, FrozenMap, Text, Value
-from ...language.values.frozen_dicts import CLASSES
-from ...language.values.tuples import Row
-from ...support.annotations import annotations_of
-from ...traces.partial_states import IGNORE, AnyOf
-from ...traces.trace import Setting
+from quorate.language import Node, Spec
+from quorate.language.ir import types
+from quorate.language.ir.unions import is_mixed
+from quorate.language.runtime.frozen import freeze
+from quorate.language.schema.shape import SpecSchema, parameter_attributes, shape_of
+from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
+from quorate.language.values.frozen_dicts import CLASSES
+from quorate.language.values.tuples import Row
+from quorate.support.annotations import annotations_of
+from quorate.traces.partial_states import IGNORE, AnyOf
+from quorate.traces.trace import Setting
+
 from .results import is_fixed
 
 Wire: TypeAlias = Callable[..., Value] | tuple[type, ...] | None

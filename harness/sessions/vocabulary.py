@@ -8,12 +8,13 @@ from functools import cached_property
 from types import ModuleType
 from typing import Any, Protocol, TypeAlias
 
-from ...language import Spec
-from ...language.schema.shape import SpecSchema, variable_attributes
-from ...runtime import contract
-from ...runtime.storage import StorageLog
-from ...support.errors import UsageError
-from ...support.suggestions import suggestion
+from quorate.language import Spec
+from quorate.language.schema.shape import SpecSchema, variable_attributes
+from quorate.runtime import contract
+from quorate.runtime.storage import StorageLog
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import suggestion
+
 from ..guarantees import NetworkGuarantee
 from .networks import Network, StepArguments, UnorderedNetwork
 from .results import effects_of

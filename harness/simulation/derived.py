@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ...language.instance import Instance
-from ...language.ir.nodes import Kind
-from ...language.ir.types import NodeType
-from ...language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
-from ...language.observable.reported.history import Occurrence
-from ...language.values.reported import UNKNOWN, has_unknown
-from ...traces.partial_states import IGNORE, Named
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.ir.types import NodeType
+from quorate.language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
+from quorate.language.observable.reported.history import Occurrence
+from quorate.language.values.reported import UNKNOWN, has_unknown
+from quorate.traces.partial_states import IGNORE, Named
+
 from ..lockstep.derived import HIDDEN, without_hidden
 from .session import SimulatedSessionMixin
 from .steps import DeliveryStep, RequestStep, RestartStep, Step, TimeoutStep

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from random import Random
 
-from ...language.ir.nodes import Kind
+from quorate.language.ir.nodes import Kind
+
 from ..sessions import NetworkGuarantee
 from .faults import Faults
 from .session import SentMessage, SimulatedSessionMixin

@@ -6,10 +6,19 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from ...language.ir.nodes import Kind
-from ...language.ir.types import BagType, MapType, NodeType, RecordType, SetType, Type, UnionType
-from ...language.values.core import Node, Value
-from ...traces.partial_states import IGNORE, Named
+from quorate.language.ir.nodes import Kind
+from quorate.language.ir.types import (
+    BagType,
+    MapType,
+    NodeType,
+    RecordType,
+    SetType,
+    Type,
+    UnionType,
+)
+from quorate.language.values.core import Node, Value
+from quorate.traces.partial_states import IGNORE, Named
+
 from ..adapter import Adapter
 from ..observed import ObservedEvent
 from .schedules import FailingSchedule, ScheduleReplay

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from random import Random
 
-from ...runtime.contract.identity import ClusterIdentity, NodeIdentity
+from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
+
 from .session import SimulatedSessionMixin
 from .steps import DeliveryStep, RestartStep, Step
 

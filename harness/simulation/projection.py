@@ -7,13 +7,14 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy, deepcopy
 from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
-from ...language.instance import Instance
-from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
-from ...language.values.core import Value
-from ...language.values.universe import Universe
-from ...support.errors import UsageError
-from ...traces.claims.hidden_values import UNSEEN, HiddenValueError, with_placeholders
-from ...traces.partial_states import IGNORE, Named
+from quorate.language.instance import Instance
+from quorate.language.ir.types import BoolType, IntType, MapType, NodeType, Type
+from quorate.language.values.core import Value
+from quorate.language.values.universe import Universe
+from quorate.support.errors import UsageError
+from quorate.traces.claims.hidden_values import UNSEEN, HiddenValueError, with_placeholders
+from quorate.traces.partial_states import IGNORE, Named
+
 from ..lockstep.derived import without_hidden
 from ..sessions import MappedSequence, ValueTranslator
 from ..sessions.results import is_fixed

@@ -6,10 +6,11 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ...language.instance import Instance
-from ...language.values.core import Node, Value
-from ...language.values.universe import Universe
-from ...support.shrinking import shrink
+from quorate.language.instance import Instance
+from quorate.language.values.core import Node, Value
+from quorate.language.values.universe import Universe
+from quorate.support.shrinking import shrink
+
 from ..adapter import Adapter
 from ..sessions import NetworkGuarantee
 from .projection import ProjectedState, StepMonitor

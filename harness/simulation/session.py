@@ -6,11 +6,12 @@ from collections.abc import Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple, cast
 
-from ...language.instance import Instance
-from ...language.ir.nodes import Kind
-from ...language.values.labels import Label
-from ...support.errors import UsageError
-from ...traces.trace import Setting, stored
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting, stored
+
 from ..adapter import Adapter, StepRefused, model_mismatch
 from ..sessions import CoreSession, InProcess, NodeUnderTest
 from ..sessions.results import detached, effects_of

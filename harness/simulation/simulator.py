@@ -9,12 +9,13 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any, NamedTuple
 
-from ...language.instance import Instance
-from ...language.ir.nodes import Kind
-from ...support.earlier_arguments import earlier_arguments
-from ...support.errors import UsageError
-from ...support.limits import Deadline
-from ...support.memory import without_collector
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.support.earlier_arguments import earlier_arguments
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.memory import without_collector
+
 from ..adapter import Adapter
 from ..sessions.clients import ClientHistory
 from ..sessions.results import require_run

@@ -11,7 +11,7 @@ from dataclasses import fields, is_dataclass
 from enum import Enum
 from typing import Any, NamedTuple, TypeAlias
 
-from ...language.values.labels import Label
+from quorate.language.values.labels import Label
 
 
 class CrashPoint(NamedTuple):

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator
 from random import Random
 from typing import Any
 
-from ...language.ir import types
-from ...language.ir.nodes import Action, Kind, Parameter, SpecIR
-from ...language.values.core import Value
-from ...language.values.labels import Label
-from ...language.values.universe import Universe
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Action, Kind, Parameter, SpecIR
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.language.values.universe import Universe
+
 from ..sessions import Vocabulary
 
 Pick = Callable[[Random], Value]

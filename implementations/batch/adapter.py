@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ...harness import sessions
-from ...models.batch.spec import Batch
-from ...traces.trace import Setting
+from quorate.harness import sessions
+from quorate.models.batch.spec import Batch
+from quorate.traces.trace import Setting
+
 from .core import MASTER, BatchMaster, BatchWorker
 from .flaws import Truncate
 from .lineage import JobStage, StageGraph, Task

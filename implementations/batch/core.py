@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -18,6 +18,7 @@ from ...runtime.contract import (
     Send,
     switch_to_flawed,
 )
+
 from .lineage import StageGraph, Task
 from .messages import (
     Assign,

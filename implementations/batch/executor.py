@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .core import MASTER, BatchWorker
 from .messages import Alive, Attempt, FetchFailed, Finished, Message, Order, Ping, Report
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ...runtime.contract import FlawedVariant, Received, Send
+from quorate.runtime.contract import FlawedVariant, Received, Send
+
 from .core import BatchMaster, BatchWorker
 from .executor import BatchExecutor
 from .lineage import Task

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container
 from dataclasses import dataclass
 
-from ...runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
 
 
 @dataclass(frozen=True, order=True)

@@ -16,8 +16,9 @@ from pathlib import Path
 from queue import SimpleQueue
 from threading import Lock, Thread
 
-from ...runtime.contract import Received, Send
-from ...runtime.storage.file import sync_file, sync_folder
+from quorate.runtime.contract import Received, Send
+from quorate.runtime.storage.file import sync_file, sync_folder
+
 from .core import MASTER
 from .executor import BatchExecutor
 from .jobs import MapReduceJob, Pair, part

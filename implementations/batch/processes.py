@@ -15,8 +15,9 @@ from concurrent.futures import ThreadPoolExecutor
 from multiprocessing.connection import Connection, wait
 from multiprocessing.process import BaseProcess
 
-from ...runtime.contract import Persist, ProtocolError, Received, Send, SetTimer, TimedOut
-from ...runtime.storage import MemoryLog, SqliteLog, StorageError, StorageLog
+from quorate.runtime.contract import Persist, ProtocolError, Received, Send, SetTimer, TimedOut
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageError, StorageLog
+
 from .jobs import JOBS, compare, parse, part
 from .messages import Assign, Commit, Fence, Joined, Lost, Order
 from .plan import JobPlan

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from . import messages
 from .core import BatchMaster
 from .lineage import StageGraph

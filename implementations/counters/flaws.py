@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .gossip import CounterReplica, PNCounter
 from .shared import CounterServer, Write
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     Discard,
@@ -20,7 +20,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
-from ...runtime.contract import Start as Start
+from quorate.runtime.contract import Start as Start
 
 
 @dataclass(frozen=True)

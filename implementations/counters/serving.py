@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 import msgspec
 
-from ...runtime.contract import Inspect
-from ...runtime.node.config import ConfigError, NodeSettings
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
-from ...runtime.node.service import NodeService, route
+from quorate.runtime.contract import Inspect
+from quorate.runtime.node.config import ConfigError, NodeSettings
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from quorate.runtime.node.service import NodeService, route
+
 from . import gossip, shared
 
 

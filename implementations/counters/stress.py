@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
-from ...checkers.code.stress import Calls, ClientCall, Operation
-from ...checkers.code.stress.workloads import CounterWorkload
+from quorate.checkers.code.stress import Calls, ClientCall, Operation
+from quorate.checkers.code.stress.workloads import CounterWorkload
 
 
 class IncrementWorkload(CounterWorkload):

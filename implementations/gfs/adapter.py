@@ -8,12 +8,13 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
-from ...harness import sessions
-from ...harness.adapter import StepRefused
-from ...harness.sessions.networks import StepArguments
-from ...models.gfs.spec import Gfs
-from ...runtime.contract import Clock, Received, RecordCodec, Send, TimedOut
-from ...runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.harness.sessions.networks import StepArguments
+from quorate.models.gfs.spec import Gfs
+from quorate.runtime.contract import Clock, Received, RecordCodec, Send, TimedOut
+from quorate.runtime.storage import StorageLog
+
 from . import CODEC, Assign, Chunkserver, Damaged, GfsClient, GfsMaster, GfsOptions, handle_of
 from .chunkserver import PrimaryLease
 from .events import PULSE, SendData

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .events import Damaged, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
@@ -21,6 +21,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .chunk_log import ChunkLog
 from .events import PULSE, Damaged, Opened, SendData
 from .messages import (

@@ -6,7 +6,8 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .events import Append, Appended, Read, WasRead
 from .messages import Fetch, Fetched, Locate, Located, Message, Push, Pushed, ToClient
 from .operation_log import handle_of

@@ -16,9 +16,10 @@ from struct import Struct
 from typing import BinaryIO
 from zlib import crc32
 
-from ...runtime.contract import Persist, ProtocolCore, Send
-from ...runtime.storage import StorageError
-from ...runtime.storage.file import make_folder, sync_file, sync_folder
+from quorate.runtime.contract import Persist, ProtocolCore, Send
+from quorate.runtime.storage import StorageError
+from quorate.runtime.storage.file import make_folder, sync_file, sync_folder
+
 from .events import Damaged, Opened, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from enum import StrEnum, auto
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .chunkserver import Chunkserver, PrimaryLease
 from .master import ChunkState, GfsMaster
 from .messages import Mutation

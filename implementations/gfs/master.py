@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
@@ -21,6 +21,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .events import PULSE, Assign, LetExpire
 from .messages import (
     Collect,

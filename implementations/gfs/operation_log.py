@@ -7,7 +7,8 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .messages import Entry, Logged
 from .options import GfsOptions
 

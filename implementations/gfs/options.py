@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
 
 
 @dataclass(frozen=True, kw_only=True)

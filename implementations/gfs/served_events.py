@@ -7,7 +7,8 @@ from functools import partial
 from typing import Any
 from zlib import crc32
 
-from ...runtime.contract import Persist, Start
+from quorate.runtime.contract import Persist, Start
+
 from .chunkserver import Chunkserver
 from .master import ChunkState, GfsMaster
 from .messages import Clone, Entry, Grant, Locate, Mutation, NewVersion, Pushed, Replica, Written

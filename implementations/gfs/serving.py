@@ -8,12 +8,13 @@ from typing import Any
 
 import msgspec
 
-from ...runtime.contract import Persist
-from ...runtime.node.config import ConfigError
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import NotYetError, RejoiningService
-from ...runtime.node.request import HttpError, HttpRequest
-from ...runtime.node.service import route
+from quorate.runtime.contract import Persist
+from quorate.runtime.node.config import ConfigError
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import NotYetError, RejoiningService
+from quorate.runtime.node.request import HttpError, HttpRequest
+from quorate.runtime.node.service import route
+
 from . import served_events
 from .chunkserver import Chunkserver
 from .client import GfsClient

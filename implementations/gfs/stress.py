@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 from random import Random
 
-from ...checkers.code.stress import Calls, ClientCall, JsonClient, Operation, Workload
+from quorate.checkers.code.stress import Calls, ClientCall, JsonClient, Operation, Workload
 
 _CALLS_PER_FILE = 400
 

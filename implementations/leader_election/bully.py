@@ -8,7 +8,7 @@ from enum import Enum
 from itertools import takewhile
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     CoreInterface,

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ...runtime.contract import FlawedVariant, Send, TimedOut
+from quorate.runtime.contract import FlawedVariant, Send, TimedOut
+
 from . import bully, ring
 
 

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .bully import CODEC, BullyElector, IncarnationRecord, Message, Suspected, Trusted, Watch
 
 BEAT = "beat"

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ...runtime.contract import Inspect, Received, Start, TimedOut
-from ...runtime.node.config import NodeSettings
-from ...runtime.node.driver import HostedCore, Line
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.request import HttpError, HttpRequest
-from ...runtime.node.service import NodeService, route
+from quorate.runtime.contract import Inspect, Received, Start, TimedOut
+from quorate.runtime.node.config import NodeSettings
+from quorate.runtime.node.driver import HostedCore, Line
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.request import HttpError, HttpRequest
+from quorate.runtime.node.service import NodeService, route
+
 from .heartbeats import HeartbeatElector
 from .ring import Elected, RingElector, Token
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from random import Random
 
-from ...checkers.code.stress import Calls, ClientCall, Operation, Workload
+from quorate.checkers.code.stress import Calls, ClientCall, Operation, Workload
 
 
 class ElectionWorkload(Workload):

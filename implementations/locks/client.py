@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from enum import Enum
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
@@ -20,6 +20,7 @@ from ...runtime.contract import (
     UnknownOutcomeError,
     switch_to_flawed,
 )
+
 from .application import Acquired, Connect, Lock, Put, Status, Unlock
 from .clock import advanced
 from .files import Write, Written

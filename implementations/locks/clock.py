@@ -1,6 +1,6 @@
 """The check of `Clock` events."""
 
-from ...runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
 
 
 def advanced(before: int, now: int) -> int:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ...runtime.contract import JsonCodec
+from quorate.runtime.contract import JsonCodec
+
 from .options import MAX_LOCKS
 
 

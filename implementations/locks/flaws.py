@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .client import LockClient
 from .database import LockSession, LockState
 from .distributed import Grant, HostRecord, LockHost

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     Clock,
     CoreInterface,
@@ -20,6 +20,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .clock import advanced
 from .database import CODEC, LockChange, LockDatabase, LockSession, LockState
 from .messages import Acquire, Answer, KeepAlive, Lease, Open, Opened, Release, Renewed, Request

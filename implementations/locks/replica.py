@@ -6,7 +6,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .. import raft
 from .clock import advanced
 from .database import CODEC, LockDatabase, LockSession

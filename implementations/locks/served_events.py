@@ -6,7 +6,8 @@ import json
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from ...runtime.contract import Call, Clock, Received, Refusal, Send, TimedOut
+from quorate.runtime.contract import Call, Clock, Received, Refusal, Send, TimedOut
+
 from .. import raft
 from .application import Lock, Put, Status, Unlock
 from .client import LockClient, LockTimer

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     CoreInterface,
@@ -25,6 +25,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .application import Acquired, Lock, Put, Unlock
 from .files import Write, Written
 

@@ -14,13 +14,14 @@ from typing import Any
 
 import msgspec
 
-from ...runtime.contract import Inspect, Start
-from ...runtime.node.config import ConfigError, NodeSettings
-from ...runtime.node.driver import HostedCore
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
-from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
-from ...runtime.node.service import route
+from quorate.runtime.contract import Inspect, Start
+from quorate.runtime.node.config import ConfigError, NodeSettings
+from quorate.runtime.node.driver import HostedCore
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+from quorate.runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from quorate.runtime.node.service import route
+
 from ..raft.serving import progress_of
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer

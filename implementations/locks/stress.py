@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from random import Random
 from typing import Any
 
-from ...checkers.code.stress import (
+from quorate.checkers.code.stress import (
     Calls,
     ClientCall,
     Endpoint,

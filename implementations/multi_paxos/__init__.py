@@ -17,7 +17,7 @@ re-proposals slot by slot, no-ops in gaps. Leaders are elected by time-out, lagg
 up from peers, and a command is executed once however often it is submitted. Membership is fixed.
 """
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     DamagedRecordError,
     Discard,
     LocalError,
@@ -29,6 +29,7 @@ from ...runtime.contract import (
     SetTimer,
     TimedOut,
 )
+
 from ..paxos.messages import Ballot
 from . import flaws as flaws  # registers the flawed variants
 from .effects import Effect, Execute, Repeated, Restore, Unavailable

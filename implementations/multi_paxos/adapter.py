@@ -12,10 +12,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness import sessions
-from ...harness.adapter import StepRefused
-from ...models.paxos import multi as spec
-from ...runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.paxos import multi as spec
+from quorate.runtime.storage import StorageLog
+
 from .. import multi_paxos as core
 from .adapters.cluster import MultiPaxosCluster
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ...runtime.contract import Discard, Persist, Send, SetTimer
+from quorate.runtime.contract import Discard, Persist, Send, SetTimer
+
 from .events import PaxosTimer
 from .messages import Command, Message
 from .records import Record

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import FlawedVariant, Persist
+from quorate.runtime.contract import FlawedVariant, Persist
+
 from .effects import Effect
 from .leadership import LeaderState
 from .ledger import PaxosLedger

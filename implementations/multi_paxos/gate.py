@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import assert_never
 
-from ...runtime.contract import LocalError, Received, RemoteError, TimedOut
+from quorate.runtime.contract import LocalError, Received, RemoteError, TimedOut
+
 from ..paxos.messages import Ballot, is_above
 from . import messages
 from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver

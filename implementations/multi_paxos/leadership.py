@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 
-from ...runtime.contract import switch_to_flawed
+from quorate.runtime.contract import switch_to_flawed
+
 from ..paxos.messages import Ballot
 from .ledger import PaxosLedger
 from .messages import Noop, Promise, Value, Vote

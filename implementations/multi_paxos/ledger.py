@@ -6,7 +6,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TypeVar, assert_never
 
-from ...runtime.contract import Discard, Persist, switch_to_flawed
+from quorate.runtime.contract import Discard, Persist, switch_to_flawed
+
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote

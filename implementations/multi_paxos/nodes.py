@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness.nodes.base import ClientRequest
-from ...harness.nodes.cores import CoreNode
-from ...harness.nodes.reports import NotDurable
+from quorate.harness.nodes.base import ClientRequest
+from quorate.harness.nodes.cores import CoreNode
+from quorate.harness.nodes.reports import NotDurable
+
 from .. import multi_paxos
 from ..paxos.nodes import ballot_number
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -21,6 +21,7 @@ from ...runtime.contract import (
     UnknownOutcomeError,
     switch_to_flawed,
 )
+
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Unavailable
 from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver

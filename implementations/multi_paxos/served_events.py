@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from zlib import crc32
 
-from ...runtime.contract import Persist, Send, Start
+from quorate.runtime.contract import Persist, Send, Start
+
 from ..paxos.messages import Ballot
 from .effects import Restore
 from .messages import Accept, Command, Value

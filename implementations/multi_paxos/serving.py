@@ -7,11 +7,12 @@ from collections.abc import Collection, Hashable, Iterable
 from dataclasses import replace
 from typing import ClassVar
 
-from ...runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
-from ...runtime.node.driver import Done
-from ...runtime.node.key_value import TextKeyValue
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+from quorate.runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
+from quorate.runtime.node.driver import Done
+from quorate.runtime.node.key_value import TextKeyValue
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+
 from .effects import Execute, Repeated, Restore
 from .events import Checkpoint, PaxosTimer, Submit
 from .messages import Command, Snapshot

@@ -15,7 +15,7 @@ The protocol follows Lamport, "Paxos Made Simple" (2001), section 2. Progress re
 proposer eventually runs undisturbed for long enough (section 2.4).
 """
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     DamagedRecordError,
     LocalError,
     Persist,
@@ -23,6 +23,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
 )
+
 from . import flaws as flaws  # registers the flawed variants
 from .acceptor import Acceptor, AcceptorInstance
 from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind

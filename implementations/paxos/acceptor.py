@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -15,6 +15,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
 )
+
 from . import messages
 from .effects import Effect
 from .events import AcceptorEvent

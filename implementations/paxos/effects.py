@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .messages import Message
 from .records import Record
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .acceptor import Acceptor, AcceptorInstance
 from .learner import Learner, LearnerInstance
 from .messages import Ballot, Promise, Vote, is_above

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -15,6 +15,7 @@ from ...runtime.contract import (
     Send,
     TimedOut,
 )
+
 from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind
 from .events import Ask, LearnerEvent
 from .messages import (

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ...harness.nodes.base import ClientRequest
-from ...harness.nodes.cores import CoreNode
+from quorate.harness.nodes.base import ClientRequest
+from quorate.harness.nodes.cores import CoreNode
+
 from .. import paxos
 
 INSTANCE = "decree"

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -17,6 +17,7 @@ from ...runtime.contract import (
     Send,
     TimedOut,
 )
+
 from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind
 from .events import Abandon, Propose, ProposerEvent
 from .messages import (

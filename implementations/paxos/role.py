@@ -7,7 +7,8 @@ from collections.abc import Hashable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, Generic, TypeVar
 
-from ...runtime.contract import BaseCore, switch_to_flawed
+from quorate.runtime.contract import BaseCore, switch_to_flawed
+
 from .effects import Effect, Learned
 from .events import Ask, LearnerEvent, Propose, ProposerEvent, instance_of
 from .options import PaxosOptions

@@ -24,7 +24,7 @@ Section numbers refer to the paper for the two figures, and to the dissertation 
 Start reading at `server.py` (the state) and `rules.py` (which rule handles which event).
 """
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     CancelTimer,
     Clock,
     DamagedRecordError,
@@ -37,6 +37,7 @@ from ...runtime.contract import (
     SetTimer,
     TimedOut,
 )
+
 from . import flaws as flaws  # registers the flawed variant
 from .configuration import Configuration
 from .core import RaftCore

@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ...harness import sessions
-from ...models.raft import spec
-from ...runtime.storage import StorageLog
-from ...traces.partial_states import IGNORE
-from ...traces.trace import Setting
+from quorate.harness import sessions
+from quorate.models.raft import spec
+from quorate.runtime.storage import StorageLog
+from quorate.traces.partial_states import IGNORE
+from quorate.traces.trace import Setting
+
 from .. import raft as core
 from .adapters.clients import RaftClientHistory
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from . import events
 from .configuration import Configuration
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady

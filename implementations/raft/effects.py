@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ...runtime.contract import CancelTimer, Persist, Refusal, Reply, Send, SetTimer
+from quorate.runtime.contract import CancelTimer, Persist, Refusal, Reply, Send, SetTimer
+
 from .events import RaftTimer
 from .messages import Command, Message, Snapshot
 from .records import Record

@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
-from ...runtime.contract import Clock, Received, TimedOut
+from quorate.runtime.contract import Clock, Received, TimedOut
+
 from .messages import Message
 
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ...runtime.contract import FlawedVariant, Persist
+from quorate.runtime.contract import FlawedVariant, Persist
+
 from .configuration import Configuration
 from .effects import ReadReady
 from .log import RaftLog

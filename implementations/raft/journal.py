@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import DamagedRecordError, Persist, RecordLog
+from quorate.runtime.contract import DamagedRecordError, Persist, RecordLog
+
 from .effects import Effect
 from .records import CheckpointRecord, Record, decode, encode
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...harness.log_map import Line, LogMap
-from ...models.raft import spec
+from quorate.harness.log_map import Line, LogMap
+from quorate.models.raft import spec
 
 VALUES = 8
 """The number of values in the spec. Commands are numbers, taken modulo this."""

@@ -7,9 +7,10 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ...harness.nodes.base import ClientRequest
-from ...harness.nodes.cores import CoreNode
-from ...harness.nodes.reports import Compacted
+from quorate.harness.nodes.base import ClientRequest
+from quorate.harness.nodes.cores import CoreNode
+from quorate.harness.nodes.reports import Compacted
+
 from .. import raft
 
 

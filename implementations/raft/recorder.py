@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from ...runtime.contract import Received, Send, TimedOut
-from ...runtime.event_log import Clock, EventLog
+from quorate.runtime.contract import Received, Send, TimedOut
+from quorate.runtime.event_log import Clock, EventLog
+
 from .core import RaftCore
 from .effects import Effect
 from .events import ClientRequest, Event, RaftTimer

@@ -16,7 +16,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from ...runtime.contract import DamagedRecordError, LocalError, decoding, storable
+from quorate.runtime.contract import DamagedRecordError, LocalError, decoding, storable
+
 from .configuration import Configuration
 from .messages import Command, Entry, NoOp, Payload, Snapshot
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import assert_never
 
-from ...runtime.contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
+from quorate.runtime.contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
+
 from . import events, messages
 from .effects import Accepted, AlreadyApplied, Effect
 from .errors import NotLeaderError

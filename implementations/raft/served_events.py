@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from zlib import crc32
 
-from ...runtime.contract import Call, Persist, Received, Send, Start
+from quorate.runtime.contract import Call, Persist, Received, Send, Start
+
 from .configuration import Configuration
 from .core import RaftCore
 from .events import AddServer, RemoveServer

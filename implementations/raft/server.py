@@ -6,7 +6,8 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from ...runtime.contract import CancelTimer, Persist, Send, SetTimer
+from quorate.runtime.contract import CancelTimer, Persist, Send, SetTimer
+
 from .configuration import Configuration
 from .effects import Effect, ReadFailed
 from .events import RaftTimer

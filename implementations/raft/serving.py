@@ -10,15 +10,16 @@ from typing import Any
 
 import msgspec
 
-from ...runtime.contract import Send, SetTimer
-from ...runtime.node.config import ConfigError, HostPort
-from ...runtime.node.driver import Done
-from ...runtime.node.key_value import KeyValue, StoreSettings
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
-from ...runtime.node.request import HttpError, HttpRequest
-from ...runtime.node.service import route
-from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation, check
+from quorate.runtime.contract import Send, SetTimer
+from quorate.runtime.node.config import ConfigError, HostPort
+from quorate.runtime.node.driver import Done
+from quorate.runtime.node.key_value import KeyValue, StoreSettings
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+from quorate.runtime.node.request import HttpError, HttpRequest
+from quorate.runtime.node.service import route
+from quorate.runtime.node.store import OperationBatch, OperationKind, StoreOperation, check
+
 from . import events
 from .core import RaftCore
 from .effects import Apply, Restore

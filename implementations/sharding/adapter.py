@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...harness import sessions
-from ...models.sharding.spec import Sharding
-from ...runtime.contract import LocalError
-from ...runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.models.sharding.spec import Sharding
+from quorate.runtime.contract import LocalError
+from quorate.runtime.storage import StorageLog
+
 from .core import CODEC, Give, Put, ShardServer
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ...runtime.contract import LocalError, switch_to_flawed
+from quorate.runtime.contract import LocalError, switch_to_flawed
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     BusyError,
     CancelTimer,
@@ -24,6 +24,7 @@ from ...runtime.contract import (
     SetTimer,
     TimedOut,
 )
+
 from .chord import ChordMember, ChordPointers
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ...runtime.contract import Discard, Persist
+from quorate.runtime.contract import Discard, Persist
+
 from .store_messages import Round, Snapshot, Update, log_key
 
 SLACK = 16

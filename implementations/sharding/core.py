@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
 
 
 @dataclass(frozen=True)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .store_messages import STORE_CODEC, Poll, Publish, Record, View
 
 

@@ -1,6 +1,7 @@
 """The known mistakes of the specs, in the cores."""
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .chord import ChordMember
 from .core import ShardServer, Transfer
 from .replica import ShardReplica

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BusyError,
     CancelTimer,
     RemoteError,
@@ -12,6 +12,7 @@ from ...runtime.contract import (
     SetTimer,
     switch_to_flawed,
 )
+
 from .copies import DurableCopy
 from .store_messages import (
     NO_COPY,

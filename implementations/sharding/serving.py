@@ -10,14 +10,15 @@ from zlib import crc32
 
 import msgspec
 
-from ...runtime.contract import Inspect, Persist, Start
-from ...runtime.node.config import ConfigError, NodeSettings
-from ...runtime.node.driver import HostedCore, Line
-from ...runtime.node.json_values import exact_json
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import NotYetError, RejoiningService
-from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
-from ...runtime.node.service import route
+from quorate.runtime.contract import Inspect, Persist, Start
+from quorate.runtime.node.config import ConfigError, NodeSettings
+from quorate.runtime.node.driver import HostedCore, Line
+from quorate.runtime.node.json_values import exact_json
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import NotYetError, RejoiningService
+from quorate.runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from quorate.runtime.node.service import route
+
 from .directory import ShardDirectory
 from .ring import Ring
 from .store import StoreNode

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from . import store_messages
 from .replica import ShardReplica
 

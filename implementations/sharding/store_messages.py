@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...runtime.contract import JsonCodec
+from quorate.runtime.contract import JsonCodec
+
 from .ring import CIRCLE, Ring
 
 NO_COPY = -1

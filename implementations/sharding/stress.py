@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from random import Random
 
-from ...checkers.code.stress import Endpoint, JsonClient, Refused
+from quorate.checkers.code.stress import Endpoint, JsonClient, Refused
 
 _CHANGES = 0.04
 """The share of reads before which the client changes the ring."""

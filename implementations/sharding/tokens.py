@@ -5,7 +5,8 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 
-from ...runtime.contract import switch_to_flawed
+from quorate.runtime.contract import switch_to_flawed
+
 from .ring import CIRCLE, Ring
 
 

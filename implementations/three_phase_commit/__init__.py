@@ -13,8 +13,9 @@ bound on delays, and a follower must wait longer than its leader needs with all 
 Sites that never crashed decide without the others. The rest decide once all sites are up again.
 """
 
-from ...runtime.contract import LocalError, Received, RecordLog, RemoteError, Send
-from ...runtime.contract import ProtocolError as CommitError
+from quorate.runtime.contract import LocalError, Received, RecordLog, RemoteError, Send
+from quorate.runtime.contract import ProtocolError as CommitError
+
 from . import flaws as flaws  # registers the flawed variants
 from .coordinator import Coordinator, CoordinatorTransaction
 from .messages import (

@@ -10,7 +10,8 @@ from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self, assert_never
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .messages import (
     Acknowledge,
     Begin,

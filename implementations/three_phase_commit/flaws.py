@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from .messages import Decision, SiteState
 from .participant import Participant, ParticipantTransaction, _Step
 from .quorum import QuorumSite, QuorumTransaction, _decided_among, _is_quorum, _to

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any, ClassVar, TypeVar
 
-from ...runtime import contract
-from ...runtime.contract import Discard, LocalError, Received, Send
+from quorate.runtime import contract
+from quorate.runtime.contract import Discard, LocalError, Received, Send
 
 R_co = TypeVar("R_co", covariant=True)
 

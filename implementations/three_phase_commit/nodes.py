@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness.nodes.base import ClientRequest
-from ...harness.nodes.cores import CoreNode
+from quorate.harness.nodes.base import ClientRequest
+from quorate.harness.nodes.cores import CoreNode
+
 from .. import three_phase_commit as commit
 from .quorum import Follower, QuorumSite
 from .quorum_messages import Elected, QuorumBegin

@@ -18,7 +18,7 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -28,6 +28,7 @@ from ...runtime.contract import (
     Send,
     switch_to_flawed,
 )
+
 from .messages import (
     AskVote,
     Decide,

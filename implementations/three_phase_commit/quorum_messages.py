@@ -6,7 +6,8 @@ import json
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import Discard, LocalError, Received, RecordCodec, Send, storable
+from quorate.runtime.contract import Discard, LocalError, Received, RecordCodec, Send, storable
+
 from .messages import AskVote, Decide, Forget, Notify, Persist, Vote, VoteCast, VoteRequest
 
 

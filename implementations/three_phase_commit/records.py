@@ -10,7 +10,8 @@ from __future__ import annotations
 
 import json
 
-from ...runtime.contract import LocalError, RecordCodec, storable
+from quorate.runtime.contract import LocalError, RecordCodec, storable
+
 from .messages import SiteState, StateRecord
 
 

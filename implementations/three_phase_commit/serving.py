@@ -6,11 +6,12 @@ from collections.abc import Collection, Coroutine
 from dataclasses import dataclass
 from typing import Any
 
-from ...runtime.contract import RecordCodec
-from ...runtime.node.driver import HostedCore
-from ...runtime.node.node import NodeRuntime
-from ...runtime.postgres.records import CommitStage, TransactionName
-from ...runtime.postgres.transactions import CommitSettings, TransactionService
+from quorate.runtime.contract import RecordCodec
+from quorate.runtime.node.driver import HostedCore
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.postgres.records import CommitStage, TransactionName
+from quorate.runtime.postgres.transactions import CommitSettings, TransactionService
+
 from . import quorum_messages, records
 from .coordinator import Coordinator
 from .messages import AskVote, Begin, Decision, Forget, Notify, StateRecord, VoteCast

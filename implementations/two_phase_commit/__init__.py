@@ -18,7 +18,7 @@ sites are up and messages arrive again. A transaction's name is used once. Two t
   messages and their copies. `TimerKind.DECISION` must outlast the voting and all forwarding.
 """
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     DamagedRecordError,
     LocalError,
     Persist,
@@ -26,6 +26,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
 )
+
 from . import flaws as flaws  # registers the flawed variants
 from .backup import BackupCoordinator
 from .coordinator import Coordinator, CoordinatorTransaction

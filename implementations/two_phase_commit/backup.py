@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -23,6 +23,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, TimerKind
 from .events import BackupEvent, Forget, TakeOver, transaction_of
 from .messages import (

@@ -8,7 +8,7 @@ from enum import Enum
 from types import MappingProxyType
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -20,6 +20,7 @@ from ...runtime.contract import (
     TimedOut,
     switch_to_flawed,
 )
+
 from .effects import (
     CancelTimer,
     Decided,

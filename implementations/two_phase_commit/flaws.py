@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...runtime.contract import FlawedVariant, Persist
+from quorate.runtime.contract import FlawedVariant, Persist
+
 from .backup import BackupCoordinator, BackupTransaction
 from .coordinator import Coordinator, CoordinatorTransaction
 from .effects import Effect, ProceedWhenSent

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import switch_to_flawed
+from quorate.runtime.contract import switch_to_flawed
+
 from .messages import Decision
 
 

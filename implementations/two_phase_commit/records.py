@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ...runtime.contract import JsonCodec
+from quorate.runtime.contract import JsonCodec
+
 from .messages import Decision
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from typing import Any
 
-from ...runtime.contract import Discard, RecordCodec
-from ...runtime.node.config import ConfigError
-from ...runtime.node.node import NodeRuntime
-from ...runtime.postgres.records import CommitStage, TransactionName
-from ...runtime.postgres.transactions import TransactionService
+from quorate.runtime.contract import Discard, RecordCodec
+from quorate.runtime.node.config import ConfigError
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.postgres.records import CommitStage, TransactionName
+from quorate.runtime.postgres.transactions import TransactionService
+
 from .coordinator import Coordinator
 from .effects import Decided, VoteRequested
 from .events import CastVote, Forget, Request

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness import sessions
-from ...harness.adapter import StepRefused
-from ...models.zab.spec import Zab
-from ...runtime.contract import RemoteError
-from ...runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.zab.spec import Zab
+from quorate.runtime.contract import RemoteError
+from quorate.runtime.storage import StorageLog
+
 from .. import zab as core
 from .adapters.application import BroadcastSession
 from .adapters.cluster import ZabCluster

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import assert_never
 
-from ...runtime.contract import Discard, JsonCodec, Persist
+from quorate.runtime.contract import Discard, JsonCodec, Persist
+
 from .events import Effects
 from .messages import ZERO, Change, Entry, Snapshot, Transaction, Zxid
 

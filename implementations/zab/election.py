@@ -6,7 +6,8 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .events import DURATIONS, Effects, Elected, ZabTimer
 from .messages import Zxid
 from .options import ZabOptions

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime import contract
+from quorate.runtime import contract
+
 from .messages import Snapshot, Transaction
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import FlawedVariant
+from quorate.runtime.contract import FlawedVariant
+
 from . import messages as m
 from .disk import CurrentEpoch, Write, apply, last_zxid
 from .election import Vote, ZabElection

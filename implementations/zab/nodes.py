@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ...harness.nodes.base import ClientRequest
-from ...harness.nodes.cores import CoreNode
-from ...runtime.contract import RemoteError, SetTimer
+from quorate.harness.nodes.base import ClientRequest
+from quorate.harness.nodes.cores import CoreNode
+from quorate.runtime.contract import RemoteError, SetTimer
+
 from .. import zab
 from .election import Look, Vote, ZabElection
 from .messages import CEpoch, Zxid

@@ -6,7 +6,7 @@ from collections.abc import Sized
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
 
 
 class ZabFlaw(Enum):

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CancelTimer,
     CoreInterface,
@@ -23,6 +23,7 @@ from ...runtime.contract import (
     UnknownOutcomeError,
     switch_to_flawed,
 )
+
 from . import events as e
 from . import messages as m
 from .disk import (

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from ...runtime.contract import Persist, Refusal, Start
+from quorate.runtime.contract import Persist, Refusal, Start
+
 from .disk import AcceptedEpoch, CurrentEpoch, last_zxid
 from .events import Broadcast, Deliver, Restore
 from .messages import Transaction, Zxid

@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
+from quorate.runtime.contract import (
     BaseCore,
     CoreInterface,
     LocalError,
@@ -17,6 +17,7 @@ from ...runtime.contract import (
     SetTimer,
     TimedOut,
 )
+
 from . import events as e
 from .disk import CODEC, Record, StartRecord, last_zxid
 from .election import Leading, Look, Notification, ZabElection

@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import astuple, replace
 from typing import ClassVar
 
-from ...runtime.node.config import ConfigError
-from ...runtime.node.driver import Done
-from ...runtime.node.key_value import TextKeyValue
-from ...runtime.node.node import NodeRuntime
-from ...runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+from quorate.runtime.node.config import ConfigError
+from quorate.runtime.node.driver import Done
+from quorate.runtime.node.key_value import TextKeyValue
+from quorate.runtime.node.node import NodeRuntime
+from quorate.runtime.node.rejoining import LogPosition, MajorityService, MemberProgress
+
 from .disk import last_zxid
 from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, ZabTimer
 from .messages import Snapshot, Transaction

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 from typing import Any
 
-from ...runtime.node.cluster import free_ports
-from ...support.limits import Deadline
-from ...support.programs import SupervisedProcess, scratch_folder
+from quorate.runtime.node.cluster import free_ports
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess, scratch_folder
 
 HOST = "127.0.0.1"
 PATIENCE = 40

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...harness.log_map import Line, LogMap
+from quorate.harness.log_map import Line, LogMap
 
 _STEPS = {
     "Second": "tick",

@@ -6,8 +6,9 @@ import shutil
 from base64 import b64decode
 from http.client import HTTPConnection
 
-from ...checkers.code.stress import Endpoint, NodeClusterView
-from ...support.errors import UsageError
+from quorate.checkers.code.stress import Endpoint, NodeClusterView
+from quorate.support.errors import UsageError
+
 from .cluster import arguments, call, coded
 
 

@@ -3,7 +3,8 @@
 import argparse
 import sys
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .building import LIBRARIES, build
 
 

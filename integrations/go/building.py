@@ -7,9 +7,9 @@ import shutil
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.specs.explorer.jit.cache import cache_directory
-from ...support import programs
-from ...support.errors import UsageError
+from quorate.checkers.specs.explorer.jit.cache import cache_directory
+from quorate.support import programs
+from quorate.support.errors import UsageError
 
 GOPATH = Path("/usr/share/gocode")
 

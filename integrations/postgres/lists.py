@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...checkers.code.stress import Aborted, Endpoint, NodeClusterView, Refused
-from ...checkers.code.stress.workloads import TransactionStep
-from ...support.errors import UsageError
-from ...support.suggestions import unknown
+from quorate.checkers.code.stress import Aborted, Endpoint, NodeClusterView, Refused
+from quorate.checkers.code.stress.workloads import TransactionStep
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
+
 from .stress import address, database_command
 
 import psycopg  # isort: skip - `stress` says how to install it

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from ...harness.log_map import Line, LogMap, Numbered, consistent_cut
-from ...runtime.event_log import distinct_runs
-from ...traces.trace import Setting
+from quorate.harness.log_map import Line, LogMap, Numbered, consistent_cut
+from quorate.runtime.event_log import distinct_runs
+from quorate.traces.trace import Setting
 
 _ACTIONS = {"Prepared": "prepare", "Committed": "decide_commit", "Aborted": "decide_abort"}
 

@@ -11,11 +11,18 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from ...checkers.code.histories.history import Operation
-from ...checkers.code.stress import Calls, ClientCall, Endpoint, NodeClusterView, Refused, Workload
-from ...harness.servers.setup.throwaway import postgres_programs as programs
-from ...support.errors import UsageError
-from ...support.plurals import counted
+from quorate.checkers.code.histories.history import Operation
+from quorate.checkers.code.stress import (
+    Calls,
+    ClientCall,
+    Endpoint,
+    NodeClusterView,
+    Refused,
+    Workload,
+)
+from quorate.harness.servers.setup.throwaway import postgres_programs as programs
+from quorate.support.errors import UsageError
+from quorate.support.plurals import counted
 
 try:
     import psycopg

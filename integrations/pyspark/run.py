@@ -13,8 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ...implementations.batch.jobs import JOBS, compare, parse
-from ...support.programs import scratch_folder
+from quorate.implementations.batch.jobs import JOBS, compare, parse
+from quorate.support.programs import scratch_folder
 
 
 def _submit(context: Any, given: Namespace, scratch: Path) -> None:

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...harness import sessions
-from ...language.values.core import Value
-from ...models.pysyncobj import spec
-from ...runtime.storage import StorageLog
-from ...traces.partial_states import IGNORE
-from ...traces.trace import Setting
+from quorate.harness import sessions
+from quorate.language.values.core import Value
+from quorate.models.pysyncobj import spec
+from quorate.runtime.storage import StorageLog
+from quorate.traces.partial_states import IGNORE
+from quorate.traces.trace import Setting
+
 from . import server as library
 from . import wire
 

@@ -3,7 +3,7 @@
 import pickle
 from typing import Any, ClassVar
 
-from ...harness.nodes import ClientRequest, SocketNode
+from quorate.harness.nodes import ClientRequest, SocketNode
 
 
 class SyncObjNode(SocketNode):

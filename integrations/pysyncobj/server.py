@@ -21,7 +21,7 @@ from pysyncobj import SyncObj, SyncObjConf, replicated, syncobj
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
-from ...runtime.contract import ProtocolError, Received
+from quorate.runtime.contract import ProtocolError, Received
 
 # In seconds, and so far apart that no run of events reaches the next by adding up: the time between
 # two ticks, the period of AppendEntries, an election timeout, and what never ends. Once a second a

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...language.values.core import Value
-from ...models.pysyncobj import spec
+from quorate.language.values.core import Value
+from quorate.models.pysyncobj import spec
+
 from . import server as library
 
 

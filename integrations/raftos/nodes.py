@@ -2,7 +2,8 @@
 
 from typing import Any, ClassVar
 
-from ...harness.nodes import ClientRequest, SocketNode
+from quorate.harness.nodes import ClientRequest, SocketNode
+
 from .shim import import_raftos
 
 

@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
-from ...support.programs import scratch_folder
+from quorate.support.programs import scratch_folder
+
 from .ensemble import SERVERS, ZooKeeperEnsemble, exercise, missing
 from .events import Event, extract
 

@@ -11,9 +11,10 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from pathlib import Path
 
-from ...runtime.node.cluster import free_ports
-from ...support.limits import Deadline
-from ...support.programs import SupervisedProcess
+from quorate.runtime.node.cluster import free_ports
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess
+
 from .client import HOST, ZooKeeperClient, mode
 
 SERVERS = (1, 2, 3)

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Mapping
 from math import inf
 
-from ...harness.log_map import Line, LogMap, Numbered
-from ...traces.trace import Setting
+from quorate.harness.log_map import Line, LogMap, Numbered
+from quorate.traces.trace import Setting
 
 
 def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Mapping[str, Setting]]:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from ...checkers.code.stress import Endpoint, NodeClusterView
-from ...support.errors import UsageError
+from quorate.checkers.code.stress import Endpoint, NodeClusterView
+from quorate.support.errors import UsageError
+
 from . import client
 from .ensemble import command_of, configure, missing
 

@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache
 
-from ...support.errors import UsageError
-from ...support.escaping import plain
-from ...support.files import lines_of, read_python
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.files import lines_of, read_python
+
 from .kinds import SourceSpan
 
 _CONTEXT = 200  # characters on each side of a caret

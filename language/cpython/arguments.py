@@ -9,7 +9,8 @@ from functools import cached_property
 from itertools import chain, count, islice, product
 from typing import Any, NamedTuple
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ..declare.computed import parts_of
 from ..declare.members import DeclarationError
 from .declared_types import (

@@ -12,9 +12,10 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from types import TracebackType
 
-from ...support.errors import abridged
-from ...support.escaping import plain
-from ...support.omissions import SourceLine
+from quorate.support.errors import abridged
+from quorate.support.escaping import plain
+from quorate.support.omissions import SourceLine
+
 from ..base.diagnostics import read_source
 from ..base.failures import UNFOLLOWED_TRAPS
 from ..base.kinds import TrapKind
@@ -142,7 +143,7 @@ def watched_without_signals() -> Iterator[None]:
         return
     import ctypes
 
-    from ...support.lifeline import start_watchdog
+    from quorate.support.lifeline import start_watchdog
 
     thread = ctypes.c_ulong(threading.get_ident())
     error = ctypes.py_object(NonTerminatingStep)

@@ -20,7 +20,8 @@ from types import (
 )
 from typing import Any, NamedTuple
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ..base.diagnostics import read_source
 from ..base.failures import ActionDisabled
 from ..declare.declarations import require

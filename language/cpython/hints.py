@@ -12,7 +12,8 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any
 
-from ...support.annotations import annotations_of, without_aliases
+from quorate.support.annotations import annotations_of, without_aliases
+
 from ..declare.binding import integers_of
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import evaluated, member_class, type_variables

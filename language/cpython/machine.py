@@ -12,8 +12,9 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from ...support.limits import Deadline
-from ...support.omissions import Omission, OmissionKind
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError

@@ -16,7 +16,8 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from typing import Any
 
-from ...support.annotations import annotations_of
+from quorate.support.annotations import annotations_of
+
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text

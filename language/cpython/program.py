@@ -12,7 +12,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache, wraps
 from typing import Any
 
-from ...support.annotations import annotations_of
+from quorate.support.annotations import annotations_of
+
 from ..base.caches import depends_on_globals
 from ..base.kinds import Durability, SourceSpan
 from ..declare.assumptions import AssumptionError, require_assumptions

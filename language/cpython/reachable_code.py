@@ -16,7 +16,8 @@ from enum import Enum
 from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from ...support.lazy_imports import resolve_lazy_imports
+from quorate.support.lazy_imports import resolve_lazy_imports
+
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
 from ..declare.computed import ComputedDefault

@@ -10,7 +10,8 @@ from collections.abc import Callable, Mapping
 from itertools import product
 from typing import Any
 
-from ...support.annotations import annotations_of, signature_of, type_parameters
+from quorate.support.annotations import annotations_of, signature_of, type_parameters
+
 from ..base.kinds import Kind, PropertyKind
 from ..declare.claims import (
     ActionSignature,

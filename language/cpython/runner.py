@@ -8,7 +8,8 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from typing import TypeVar
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import TrapKind
 from ..base.loggers import printing, redirected, silenced
 from ..declare.declarations import running

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.diagnostics import Code, UnusableSpec
 from ..runtime.collections import Nodes
 from ..values.enums import name_of

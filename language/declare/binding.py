@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.diagnostics import Code, UnusableSpec
 from ..base.kinds import NodeSort
 from ..runtime.collections import Nodes, OrderedNodes

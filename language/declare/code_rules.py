@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, TypeVar
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import Kind
 from .declarations import mark_given_by, mark_of
 

@@ -17,7 +17,8 @@ from functools import cached_property
 from types import CodeType
 from typing import Any
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.diagnostics import read_source
 from ..base.sources import class_statement
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type

@@ -14,8 +14,9 @@ import types
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, dataclass_transform
 
-from ...support.annotations import annotations_of
-from ...support.errors import UsageError
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
+
 from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
 from ..runtime.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze

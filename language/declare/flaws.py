@@ -17,8 +17,9 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, TypeVar, cast
 
-from ...support import toml
-from ...support.errors import FileError
+from quorate.support import toml
+from quorate.support.errors import FileError
+
 from .declarations import FlawDeclaration, ParameterDeclaration, mark_of
 
 S = TypeVar("S")

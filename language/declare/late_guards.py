@@ -17,7 +17,8 @@ from itertools import dropwhile, takewhile
 from types import FunctionType, UnionType
 from typing import Any, NamedTuple
 
-from ...support.annotations import annotations_of
+from quorate.support.annotations import annotations_of
+
 from .declarations import choose, is_quorum, require, within
 from .parts import members_of
 

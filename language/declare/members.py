@@ -16,7 +16,8 @@ from functools import lru_cache
 from types import CodeType, FunctionType
 from typing import Any
 
-from ...support.annotations import annotations_of, hint_in, without_aliases
+from quorate.support.annotations import annotations_of, hint_in, without_aliases
+
 from ..base.origin import LANGUAGE_FOLDER
 from ..base.sources import is_generated
 from ..runtime.collections import Nodes

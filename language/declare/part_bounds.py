@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
-from ...support.annotations import is_alias
-from ...support.errors import UsageError
+from quorate.support.annotations import is_alias
+from quorate.support.errors import UsageError
+
 from .declarations import IntBounds, SizeBound
 
 

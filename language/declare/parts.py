@@ -15,9 +15,10 @@ import typing
 from collections.abc import Iterator
 from typing import Any, TypeVar
 
-from ...support.annotations import annotations_of
-from ...support.errors import UsageError
-from ...support.files import lines_of
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
+from quorate.support.files import lines_of
+
 from ..base.diagnostics import read_source
 from ..base.kinds import PropertyKind
 from ..base.sources import class_file

@@ -13,7 +13,8 @@ from enum import Enum
 from types import FunctionType
 from typing import Any, Generic
 
-from ...support.annotations import annotations_of, signature_of
+from quorate.support.annotations import annotations_of, signature_of
+
 from ..base.origin import LANGUAGE_PACKAGE
 from ..values.tuples import PLAIN_CLASSES, is_record_class
 

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from types import FunctionType
 from typing import Any, TypedDict, Unpack, overload
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import PropertyKind
 from .declarations import Condition, F, MethodRole, condition_of, mark_of, marker
 from .processes import with_actions

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from ..base.failures import UNDECLARED, UNFOLLOWED, UNFOLLOWED_TRAPS
 from ..base.kinds import ASSERTIONS as ASSERTIONS
 from ..ir.nodes import (

@@ -9,7 +9,8 @@ import inspect
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from ...support.annotations import type_parameters
+from quorate.support.annotations import type_parameters
+
 from ..declare.computed import ComputedDefault
 from ..declare.declarations import mark_of
 from ..declare.members import MISSING, DeclaredAttribute, evaluated, type_variables, unmarked_start

@@ -17,7 +17,8 @@ from functools import lru_cache
 from itertools import chain, islice
 from typing import Any
 
-from ...support.annotations import without_aliases
+from quorate.support.annotations import without_aliases
+
 from ..base.caches import depends_on_globals
 from ..declare import records
 from ..declare.declarations import InitialValue

@@ -10,8 +10,9 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from ...support.annotations import annotations_of
-from ...support.suggestions import suggestion
+from quorate.support.annotations import annotations_of
+from quorate.support.suggestions import suggestion
+
 from ..base.caches import depends_on_globals
 from ..base.diagnostics import Diagnostic
 from ..declare.computed import ComputedDefault, parts_of

@@ -14,7 +14,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any, Generic, Self, TypeVar
 
-from ...support.limits import Limit, LimitReached
+from quorate.support.limits import Limit, LimitReached
+
 from . import types
 from .walk import inner_types
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...support.errors import abridged
+from quorate.support.errors import abridged
 
 WIDTH = 100
 

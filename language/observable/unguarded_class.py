@@ -11,7 +11,8 @@ from itertools import islice
 from types import CodeType, FrameType
 from typing import NamedTuple
 
-from ...support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from ..base.diagnostics import read_source, syntax_nodes, syntax_tree
 from ..base.failures import ActionDisabled
 from ..base.source_maps import original_line

@@ -7,7 +7,8 @@ from collections.abc import Callable, Coroutine, Generator
 from dataclasses import dataclass
 from typing import Any, Concatenate, Generic, Literal, ParamSpec, Self, overload
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import Kind
 from ..declare.declarations import action, mark_given_by, mark_of
 from ..declare.processes import expansion_of

@@ -16,7 +16,8 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Any
 
-from ...support.annotations import annotations_of
+from quorate.support.annotations import annotations_of
+
 from ..base.diagnostics import syntax_nodes
 from ..base.kinds import Kind
 from ..base.sources import module_syntax

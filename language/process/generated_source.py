@@ -10,8 +10,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ...support.annotations import type_parameters
-from ...support.files import lines_of
+from quorate.support.annotations import type_parameters
+from quorate.support.files import lines_of
+
 from ..base import source_maps
 from ..base.diagnostics import read_source, syntax_tree
 from ..base.kinds import SourceSpan

@@ -11,7 +11,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ..base.kinds import SourceSpan
 from ..base.origin import ENVIRONMENT
 from ..base.sources import in_notebook

@@ -7,7 +7,8 @@ import contextlib
 import inspect
 from typing import Any
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from .source import ParsedFunction, Untranslatable, code, name_of, rebuilt, standing_for, within
 
 _ADVICE = (

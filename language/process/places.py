@@ -20,7 +20,8 @@ from functools import cached_property
 from types import GenericAlias
 from typing import Any
 
-from ...support.annotations import annotations_of, signature_of, type_parameters
+from quorate.support.annotations import annotations_of, signature_of, type_parameters
+
 from ..base.kinds import Durability
 from ..cpython.object_structure import attributes_of
 from ..declare.class_tests import VALUES, Source, fits

@@ -10,9 +10,10 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from ...support.annotations import signature_of, type_parameters
-from ...support.files import lines_of
-from ...support.lazy_imports import resolve_lazy_imports
+from quorate.support.annotations import signature_of, type_parameters
+from quorate.support.files import lines_of
+from quorate.support.lazy_imports import resolve_lazy_imports
+
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_nodes, syntax_tree
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span

@@ -11,7 +11,8 @@ from functools import partial
 from types import GenericAlias
 from typing import Any, Literal
 
-from ...support.annotations import annotations_of, type_parameters
+from quorate.support.annotations import annotations_of, type_parameters
+
 from ..base.kinds import Kind, SourceSpan
 from ..base.source_maps import written_in
 from ..declare.declarations import each, require

@@ -14,7 +14,8 @@ from enum import Enum, Flag
 from itertools import combinations
 from typing import Annotated, Any
 
-from ...support.annotations import without_aliases
+from quorate.support.annotations import without_aliases
+
 from ..base.diagnostics import REDEFINE, DefinitionAdvice
 from ..declare import records
 from ..declare.declarations import IntBounds, SizeBound

@@ -9,8 +9,9 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ...support.annotations import annotations_of
-from ...support.files import from_here
+from quorate.support.annotations import annotations_of
+from quorate.support.files import from_here
+
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
 from ..declare.computed import ComputedDefault, holds_nodes, strings_in, uniform

@@ -10,8 +10,9 @@ from dataclasses import dataclass, field
 from types import CodeType
 from typing import Any
 
-from ...support.files import lines_of
-from ...support.lazy_imports import resolve_lazy_imports
+from quorate.support.files import lines_of
+from quorate.support.lazy_imports import resolve_lazy_imports
+
 from ..base.source_maps import original_span
 from ..base.sources import class_file, source_in_context
 from ..declare.records import own_code

@@ -14,7 +14,8 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any
 
-from ...support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ..base.diagnostics import REDEFINE, DefinitionAdvice
 from ..base.origin import LANGUAGE_FOLDER
 from .facts import SyntaxFact

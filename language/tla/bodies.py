@@ -10,7 +10,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import assert_never
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..ir.nodes import (
     Apply,
     Assign,

@@ -6,7 +6,8 @@ import textwrap
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from ...support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..ir.analysis.guarded_parameters import drawn_from, required_source
 from ..ir.capacity import is_open
 from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, Require, SpecIR

@@ -6,7 +6,8 @@ import itertools
 import re
 from collections.abc import Container, Sequence
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import Verbatim
 from .core.order import ValueOrder
 from .core.printing import shown

@@ -9,7 +9,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ..base.kinds import Kind
 from ..inspection import SpecVariants
 from ..instance import Instance

@@ -9,7 +9,8 @@ from functools import cache, lru_cache, partial
 from pathlib import Path
 from typing import NamedTuple, NoReturn
 
-from ...support.omissions import Omission, OmissionKind, SourceLine
+from quorate.support.omissions import Omission, OmissionKind, SourceLine
+
 from ..base.diagnostics import Diagnostic
 from ..base.kinds import Kind, SourceSpan
 from ..machine import (

@@ -9,7 +9,8 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from typing import Any
 
-from ...support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from ..base.kinds import Kind, NodeSort, TrapKind
 from ..values.core import Node
 from ..values.labels import Label, Trap

@@ -11,7 +11,8 @@ from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
-from ...support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from ..base.kinds import Kind
 from ..guards import DropRule, Guard, UnguardedStep
 from ..values.core import State

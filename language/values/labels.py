@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ...support.omissions import SourceLine
+from quorate.support.omissions import SourceLine
+
 from ..base.diagnostics import Diagnostic
 from ..base.kinds import Kind, TrapKind
 from .core import State, Value

@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any, cast, get_type_hints, is_typeddict
 
-from ...support.annotations import annotations_of, hint_in, type_parameters, without_aliases
+from quorate.support.annotations import annotations_of, hint_in, type_parameters, without_aliases
 
 
 class Row(tuple[Any, ...]):

@@ -7,7 +7,7 @@ import gc
 import sys
 import traceback
 
-from ...support.memory import without_collector
+from quorate.support.memory import without_collector
 
 with without_collector():  # Modules stay, so collections would only delay the start.
     from .config import USUAL_TIMEOUT, ConfigError, NodeConfig

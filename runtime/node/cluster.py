@@ -14,7 +14,7 @@ from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from typing import Any, Self
 
-from ...support.programs import SupervisedProcess
+from quorate.support.programs import SupervisedProcess
 
 _HOST = "127.0.0.1"
 _GRACE = 12  # seconds for a node to answer its requests and hand over

@@ -19,7 +19,7 @@ from typing import Any
 
 import msgspec
 
-from ...support.system import boot_name, sync
+from quorate.support.system import boot_name, sync
 
 CUT = "Cut"
 """The event after whose `time` a node's events are missing."""

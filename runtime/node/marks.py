@@ -15,7 +15,8 @@ from hashlib import blake2b
 from pathlib import Path
 from zlib import crc32
 
-from ...support.system import sync
+from quorate.support.system import sync
+
 from ..contract.identity import WriteMark
 from ..storage import FileLog
 from ..storage.file import sync_folder

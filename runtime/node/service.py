@@ -10,7 +10,8 @@ from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
-from ...support.installation import ROOT
+from quorate.support.installation import ROOT
+
 from ..contract import BaseCore
 from ..contract.schema import conform, hints
 from .config import ConfigError, NodeSettings

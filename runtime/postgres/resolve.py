@@ -9,7 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from ...support.results import Status, VerdictEnum
+from quorate.support.results import Status, VerdictEnum
+
 from ..contract import ProtocolError
 from ..node.config import ConfigError
 from ..node.disk import entries_by_core

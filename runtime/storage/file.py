@@ -20,7 +20,8 @@ from random import Random
 from typing import BinaryIO, Self
 from zlib import crc32
 
-from ...support.system import sync
+from quorate.support.system import sync
+
 from .log import StorageError
 
 _MAGIC = b"Quorate log 1\n"

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import replace
 
-from ...language.ir.nodes import SpecIR
-from ...language.semantics import Semantics
-from ...language.values.core import State
-from ...language.values.labels import Label, Transition, Trap
-from ...language.values.universe import Universe
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.language.values.universe import Universe
+
 from ..trace import Trace
 from .lassos import judge_lasso
 

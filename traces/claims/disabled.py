@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
 
-from ...language.base.diagnostics import read_source, syntax_tree
-from ...language.evaluation.evaluator import IREvaluator, _ChoiceBranch
-from ...language.evaluation.expressions import EvaluationFrame
-from ...language.inspection import FalseFormula
-from ...language.ir.nodes import (
+from quorate.language.base.diagnostics import read_source, syntax_tree
+from quorate.language.evaluation.evaluator import IREvaluator, _ChoiceBranch
+from quorate.language.evaluation.expressions import EvaluationFrame
+from quorate.language.inspection import FalseFormula
+from quorate.language.ir.nodes import (
     Action,
     Apply,
     Binder,
@@ -28,13 +28,14 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
-from ...language.ir.walk import conjuncts, find
-from ...language.outline import SpecOutline, inspector_of
-from ...language.semantics import Semantics
-from ...language.values.core import State, Value
-from ...language.values.labels import Label, Trapped
-from ...language.values.universe import Universe
-from ...support.files import from_here, lines_of
+from quorate.language.ir.walk import conjuncts, find
+from quorate.language.outline import SpecOutline, inspector_of
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trapped
+from quorate.language.values.universe import Universe
+from quorate.support.files import from_here, lines_of
+
 from ..formatting import show, step_text
 from ..trace import Trace
 

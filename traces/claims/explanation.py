@@ -7,21 +7,22 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TYPE_CHECKING
 
-from ...language.inspection import FalseFormula
-from ...language.instance import Instance
-from ...language.outline import inspector_of
-from ...language.reference import ReferenceSemantics
-from ...language.values.core import FrozenBag, Node, Value
-from ...language.values.tuples import is_row
-from ...support.files import from_here
-from ...support.omissions import SourceLine
+from quorate.language.inspection import FalseFormula
+from quorate.language.instance import Instance
+from quorate.language.outline import inspector_of
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.values.core import FrozenBag, Node, Value
+from quorate.language.values.tuples import is_row
+from quorate.support.files import from_here
+from quorate.support.omissions import SourceLine
+
 from ..formatting import record_fields, show, sorted_values
 from ..trace import Trace
 from .reasons import Access, BoundValue, Reasons, StatePart
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from ...language.cpython.machine import SpecMachine
-    from ...language.cpython.snapshots import Snapshot
+    from quorate.language.cpython.machine import SpecMachine
+    from quorate.language.cpython.snapshots import Snapshot
 
 EXPLAINED = ("always", "step")
 """The kinds of claim that one state, or one step, makes false."""
@@ -131,8 +132,8 @@ def _under_cpython(
     trace: Trace, index: int, instance: Instance
 ) -> tuple[SpecMachine | None, list[Snapshot | None]]:
     """The plain engine, with its form of the states before and after a step."""
-    from ...language.cpython.machine import AliasedState
-    from ...language.cpython.semantics import CPythonSemantics
+    from quorate.language.cpython.machine import AliasedState
+    from quorate.language.cpython.semantics import CPythonSemantics
 
     reference, step = instance.reference(), slice(max(index - 1, 0), index + 1)
     if trace.variables != tuple(one.name for one in instance.ir.variables):

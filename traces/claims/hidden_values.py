@@ -6,8 +6,9 @@ from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
-from ...language.values.core import FrozenBag, Node, Value
-from ...language.values.frozen_dicts import FrozenDict
+from quorate.language.values.core import FrozenBag, Node, Value
+from quorate.language.values.frozen_dicts import FrozenDict
+
 from ..partial_states import IGNORE, AnyOf
 
 

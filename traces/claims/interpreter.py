@@ -19,16 +19,17 @@ from itertools import islice
 from types import CodeType, FunctionType, MethodType
 from typing import Any
 
-from ...language.cpython.guards import body_of, may_change, mutating_names
-from ...language.cpython.library import in_order
-from ...language.cpython.machine import SpecMachine
-from ...language.cpython.object_structure import attributes_of
-from ...language.cpython.rules import only_asserts
-from ...language.cpython.snapshots import Snapshot
-from ...language.declare.parts import members_of
-from ...language.runtime.collections import Map
-from ...language.values.tuples import field_names, is_row
-from ...support.annotations import signature_of
+from quorate.language.cpython.guards import body_of, may_change, mutating_names
+from quorate.language.cpython.library import in_order
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.object_structure import attributes_of
+from quorate.language.cpython.rules import only_asserts
+from quorate.language.cpython.snapshots import Snapshot
+from quorate.language.declare.parts import members_of
+from quorate.language.runtime.collections import Map
+from quorate.language.values.tuples import field_names, is_row
+from quorate.support.annotations import signature_of
+
 from . import reasons as why
 from .reasons import Access, BoundValue, Reasons, StatePart, TracedValue
 

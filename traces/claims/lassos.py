@@ -11,13 +11,14 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from itertools import islice
 
-from ...language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
-from ...language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
-from ...language.semantics import FairnessSemantics, Semantics
-from ...language.values.core import Value
-from ...language.values.labels import Label, Transition, Trap, Trapped
-from ...language.values.universe import Universe
-from ...support.omissions import Omission, OmissionKind
+from quorate.language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
+from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
+from quorate.language.semantics import FairnessSemantics, Semantics
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
+from quorate.language.values.universe import Universe
+from quorate.support.omissions import Omission, OmissionKind
+
 from ..formatting import call_text, step_text
 from ..trace import AT_THE_END, Trace
 

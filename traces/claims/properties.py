@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
-from ...language.outline import judges_start
-from ...language.progress import cases
-from ...language.semantics import Semantics
-from ...language.values.core import State, Value
-from ...language.values.labels import Trap, Trapped
-from ...language.values.universe import Universe
+from quorate.language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from quorate.language.outline import judges_start
+from quorate.language.progress import cases
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.universe import Universe
+
 from ..formatting import call_text
 from ..trace import Trace
 from .verification import fits
@@ -50,7 +51,7 @@ def property_values(
 def _of_refinement(
     refinement: Refinement, semantics: Semantics, universe: Universe, states: Sequence[State]
 ) -> Iterator[bool | Trap]:
-    from ...language.cpython.semantics import CPythonSemantics
+    from quorate.language.cpython.semantics import CPythonSemantics
 
     if isinstance(semantics, CPythonSemantics):
         yield from semantics.refines(refinement.name, states)

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 from typing import Any, NamedTuple
 
-from ...language.runtime.collections import Bag, Map, Seq, Set
-from ...language.runtime.frozen import FrozenSeq
-from ...language.values.core import FrozenMap, Node, Value
+from quorate.language.runtime.collections import Bag, Map, Seq, Set
+from quorate.language.runtime.frozen import FrozenSeq
+from quorate.language.values.core import FrozenMap, Node, Value
 
 
 class Access(Enum):

@@ -7,16 +7,17 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ...language.evaluation.evaluator import IREvaluator
-from ...language.evaluation.traps import is_limit
-from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
-from ...language.ir.walk import state_read
-from ...language.outline import inspector_of, judges_start, semantics_of
-from ...language.progress import cases
-from ...language.semantics import FairnessSemantics, Semantics
-from ...language.values.core import State
-from ...language.values.labels import Trap, Trapped
-from ...language.values.universe import Universe
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.evaluation.traps import is_limit
+from quorate.language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from quorate.language.ir.walk import state_read
+from quorate.language.outline import inspector_of, judges_start, semantics_of
+from quorate.language.progress import cases
+from quorate.language.semantics import FairnessSemantics, Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.universe import Universe
+
 from ..formatting import step_text
 from ..trace import OF_RUNS, Trace, TraceError
 from . import lassos
@@ -234,7 +235,7 @@ def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 
 def _refinement(subject: _TraceUnderCheck) -> ClaimVerdict:
-    from ...language.cpython.semantics import CPythonSemantics
+    from quorate.language.cpython.semantics import CPythonSemantics
 
     name, states = subject.name, subject.trace.states
     refinement = next(one for one in subject.ir.refinements if one.name == name)

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 
 from rich.text import Text
 
-from ...language.values.tuples import Row
+from quorate.language.values.tuples import Row
+
 from ..claims.explanation import Explanation
 from ..differences import FieldDiff
 from ..formatting import show

@@ -7,11 +7,12 @@ from collections.abc import Iterator, Mapping
 from enum import Enum, Flag
 from typing import Any
 
-from ...language.instance import Instance
-from ...language.ir.types import NodeSort
-from ...language.values.core import FrozenBag, Node, Value
-from ...language.values.labels import Label
-from ...language.values.tuples import Row
+from quorate.language.instance import Instance
+from quorate.language.ir.types import NodeSort
+from quorate.language.values.core import FrozenBag, Node, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tuples import Row
+
 from ..formatting import is_record, record_fields, sorted_values
 from ..trace import Trace
 

@@ -12,9 +12,10 @@ from itertools import pairwise
 from rich.cells import cell_len
 from rich.text import Text
 
-from ...language.ir.nodes import Kind
-from ...language.values.labels import Label
-from ...support.plurals import counted
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.support.plurals import counted
+
 from ..claims.explanation import Explanation
 from ..formatting import move_text, place_text, record_name, show, show_briefly
 from ..trace import Trace

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from difflib import SequenceMatcher
 
-from ...language.values.core import FrozenBag, Value
-from ...language.values.frozen_dicts import OrderedItems
-from ...language.values.tla import TlaFunction, TlaSequence, TlaValue, entries_of
-from ...language.values.tuples import is_row
+from quorate.language.values.core import FrozenBag, Value
+from quorate.language.values.frozen_dicts import OrderedItems
+from quorate.language.values.tla import TlaFunction, TlaSequence, TlaValue, entries_of
+from quorate.language.values.tuples import is_row
+
 from ..differences import FieldDiff, differences
 from ..formatting import part_name, record_fields, record_name, show, sorted_values
 from ..partial_states import IGNORE, Named

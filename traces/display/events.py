@@ -6,10 +6,11 @@ import re
 from collections.abc import Callable, Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from ...language.ir.nodes import Kind
-from ...language.values.core import Node, Text, Value
-from ...language.values.labels import Label
-from ...language.values.tla import ModelNode, TlaRecord
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Node, Text, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import ModelNode, TlaRecord
+
 from ..formatting import is_record, record_fields, record_name, show, step_text
 from ..trace import Trace
 from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from rich.cells import cell_len, set_cell_size
 from rich.text import Text
 
-from ...support.escaping import plain
-from ...support.plurals import counted
+from quorate.support.escaping import plain
+from quorate.support.plurals import counted
 
 Line = str | Text
 """Text that may have several lines. A `Text` with `no_wrap` is left as it is."""

@@ -15,15 +15,15 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, get_args, get_origin
 
-from ...language.base.diagnostics import read_source
-from ...language.base.kinds import Kind
-from ...language.base.sources import class_file, in_notebook
-from ...language.declare.declarations import is_spec_itself, mark_of
-from ...language.declare.parts import NamedMixin
-from ...language.values.core import Node, singular
-from ...language.values.mutable_records import original_class
-from ...language.values.tuples import field_names, is_record_class
-from ...support.annotations import annotations_of, signature_of, without_aliases
+from quorate.language.base.diagnostics import read_source
+from quorate.language.base.kinds import Kind
+from quorate.language.base.sources import class_file, in_notebook
+from quorate.language.declare.declarations import is_spec_itself, mark_of
+from quorate.language.declare.parts import NamedMixin
+from quorate.language.values.core import Node, singular
+from quorate.language.values.mutable_records import original_class
+from quorate.language.values.tuples import field_names, is_record_class
+from quorate.support.annotations import annotations_of, signature_of, without_aliases
 
 ANY_STEP = ""
 """The key of the role that takes all steps which have no role of their own."""

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 
-from ...language.ir.nodes import Kind
-from ...support.plurals import counted
+from quorate.language.ir.nodes import Kind
+from quorate.support.plurals import counted
+
 from ..trace import Trace
 from .events import SYSTEM, DiagramEvent, Participants, events_of, lanes
 from .glossary import ANY_STEP

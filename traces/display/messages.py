@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ...language.ir.nodes import Kind
-from ...language.values.core import FrozenBag, Value
-from ...language.values.labels import Label
-from ...language.values.tla import TlaFunction, TlaSequence, entries_of
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import FrozenBag, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaFunction, TlaSequence, entries_of
+
 from ..formatting import is_record, record_fields
 from ..trace import Trace
 

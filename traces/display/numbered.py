@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ...language.values.core import Node, Value
-from ...language.values.labels import Label
-from ...language.values.tla import (
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import (
     TlaFunction,
     TlaRecord,
     TlaSequence,
@@ -16,6 +16,7 @@ from ...language.values.tla import (
     entries_of,
     nodes_of,
 )
+
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show
 from ..trace import Trace
 from .edits import state_edits

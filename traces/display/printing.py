@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from ...language.instance import Instance
-from ...language.outline import SpecOutline
-from ...language.reference import ReferenceSemantics
-from ...language.semantics import OutlineSemantics
-from ...support.escaping import plain
+from quorate.language.instance import Instance
+from quorate.language.outline import SpecOutline
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.semantics import OutlineSemantics
+from quorate.support.escaping import plain
+
 from ..trace import Trace
 
 

@@ -10,10 +10,11 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
 from rich.text import Text
 
-from ...language.ir.nodes import Kind
-from ...language.values.labels import Label
-from ...support.escaping import plain
-from ...support.plurals import counted
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.support.escaping import plain
+from quorate.support.plurals import counted
+
 from ..claims.explanation import Explanation
 from ..formatting import move_text, place_text, show, show_briefly, step_text
 from ..trace import Trace

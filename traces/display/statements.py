@@ -13,8 +13,9 @@ from dataclasses import dataclass, field
 from itertools import zip_longest
 from pathlib import PurePath
 
-from ...support.escaping import plain
-from ...support.plurals import counted
+from quorate.support.escaping import plain
+from quorate.support.plurals import counted
+
 from ..statements import StatementEvent, StatementRow
 
 _NARROWEST = 26  # characters of a column beside others

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
-from ...language.values.core import Node, Value
-from ...language.values.tla import TlaFunction, TlaSequence, TlaSet, entries_of
+from quorate.language.values.core import Node, Value
+from quorate.language.values.tla import TlaFunction, TlaSequence, TlaSet, entries_of
+
 from ..itf.values import Json
 from .text import parsed
 

@@ -12,14 +12,15 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import islice, pairwise
 
-from ...language.evaluation.evaluator import IREvaluator
-from ...language.instance import Instance
-from ...language.ir.nodes import Action, Property, PropertyKind
-from ...language.ir.types import Type
-from ...language.outline import inspector_of, judges_start, semantics_of
-from ...language.values.core import State, Value
-from ...language.values.labels import Label, Transition, Trap, Trapped
-from ...language.values.tla import TlaValues
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Property, PropertyKind
+from quorate.language.ir.types import Type
+from quorate.language.outline import inspector_of, judges_start, semantics_of
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
+from quorate.language.values.tla import TlaValues
+
 from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
 from ..formatting import readable, show, step_text

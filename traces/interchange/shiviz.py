@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import json
 
-from ...language.values.core import FrozenMap, State, Value
-from ...support.escaping import plain
+from quorate.language.values.core import FrozenMap, State, Value
+from quorate.support.escaping import plain
+
 from ..display.events import Participants, events, message_of
 from ..display.numbered import with_named_nodes
 from ..formatting import is_record, record_fields, step_text

@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import json
 
-from ...language.ir import types
-from ...language.ir.nodes import SpecIR
-from ...language.tla.layout import text
-from ...language.tla.literals import TlaLiteralWriter, variant_of
-from ...language.tla.vocabulary import NONE, TlaNotation
-from ...language.values.core import Value, order_key
-from ...language.values.enums import name_of
-from ...language.values.tuples import field_value
+from quorate.language.ir import types
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.tla.layout import text
+from quorate.language.tla.literals import TlaLiteralWriter, variant_of
+from quorate.language.tla.vocabulary import NONE, TlaNotation
+from quorate.language.values.core import Value, order_key
+from quorate.language.values.enums import name_of
+from quorate.language.values.tuples import field_value
+
 from ..itf.values import Json
 from ..trace import Trace
 

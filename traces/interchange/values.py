@@ -22,17 +22,18 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from ...language.ir import types
-from ...language.ir.capacity import exceeds
-from ...language.ir.nodes import SpecIR
-from ...language.schema.recursive_records import require_capacity
-from ...language.tla.vocabulary import TlaNotation
-from ...language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
-from ...language.values.domains import values_of
-from ...language.values.frozen_dicts import CLASSES
-from ...language.values.tuples import Row
-from ...language.values.universe import Universe
-from ...support.plurals import counted
+from quorate.language.ir import types
+from quorate.language.ir.capacity import exceeds
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.schema.recursive_records import require_capacity
+from quorate.language.tla.vocabulary import TlaNotation
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
+from quorate.language.values.domains import values_of
+from quorate.language.values.frozen_dicts import CLASSES
+from quorate.language.values.tuples import Row
+from quorate.language.values.universe import Universe
+from quorate.support.plurals import counted
+
 from ..formatting import show
 from ..itf.values import Json, fail, integer, pairs, scalar, without_payload
 from ..trace import TraceError

@@ -12,9 +12,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import cast
 
-from ...language.ir.nodes import TrapKind
-from ...language.values.labels import Label, Trap
-from ...support.files import read_text
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.values.labels import Label, Trap
+from quorate.support.files import read_text
+
 from ..trace import (
     PROPERTY_KINDS,
     KeyedSteps,

@@ -13,15 +13,16 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from ...language.ir.nodes import Action, Kind, SpecIR
-from ...language.outline import SpecOutline
-from ...language.values.core import State
-from ...language.values.labels import Label
-from ...language.values.tla import TlaValues
-from ...language.values.universe import Universe
-from ...support.omissions import SourceLine
-from ...support.passwords import without_passwords
-from ...support.system import sync
+from quorate.language.ir.nodes import Action, Kind, SpecIR
+from quorate.language.outline import SpecOutline
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaValues
+from quorate.language.values.universe import Universe
+from quorate.support.omissions import SourceLine
+from quorate.support.passwords import without_passwords
+from quorate.support.system import sync
+
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
 from .processes import encode_processes

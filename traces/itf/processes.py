@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable
 
-from ...language.declare.processes import ProcessTable, ProgramPoint
+from quorate.language.declare.processes import ProcessTable, ProgramPoint
+
 from .values import Json, fail
 
 

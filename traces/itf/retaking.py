@@ -10,11 +10,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ...language.declare.processes import variables_of
-from ...language.instance import Instance
-from ...language.outline import SpecOutline
-from ...language.values.core import State, Value
-from ...language.values.labels import Label, Trap
+from quorate.language.declare.processes import variables_of
+from quorate.language.instance import Instance
+from quorate.language.outline import SpecOutline
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap
+
 from ..formatting import GenericRecord
 from ..trace import Trace, TraceError
 from .document import ItfDocument, object_at

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ...language.base.kinds import NodeSort
-from ...language.ir.types import Type
-from ...language.values.core import Node, Value
-from ...language.values.tla import (
+from quorate.language.base.kinds import NodeSort
+from quorate.language.ir.types import Type
+from quorate.language.values.core import Node, Value
+from quorate.language.values.tla import (
     ModelNode,
     TlaRecord,
     TlaSequence,
@@ -19,7 +19,8 @@ from ...language.values.tla import (
     TlaString,
     tla_function,
 )
-from ...language.values.universe import Universe
+from quorate.language.values.universe import Universe
+
 from ..trace import TraceError
 from .document import ItfDocument, object_at
 from .values import Json, ValueCodec, fail, integer, pairs

@@ -8,11 +8,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from ...language.ir.nodes import Kind
-from ...language.values.core import FrozenBag, FrozenMap, Value
-from ...language.values.labels import Label
-from ...language.values.tla import TlaValues
-from ...support.escaping import plain
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import FrozenBag, FrozenMap, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaValues
+from quorate.support.escaping import plain
+
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show, sorted_values
 from ..trace import Trace, TraceError, TraceMeta
 from .document import ItfDocument, object_at

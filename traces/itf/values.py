@@ -28,17 +28,18 @@ from enum import Enum
 from keyword import iskeyword
 from typing import Any
 
-from ...language.cpython.views import ObjectView, object_view
-from ...language.ir import types
-from ...language.ir.capacity import admits, exceeds
-from ...language.outline import OBJECT
-from ...language.schema.recursive_records import require_capacity
-from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
-from ...language.values.enums import members_of, name_of
-from ...language.values.frozen_dicts import CLASSES, OrderedItems
-from ...language.values.tuples import Row, assembled, field_names, field_value, is_row
-from ...language.values.universe import Universe
-from ...support.plurals import counted
+from quorate.language.cpython.views import ObjectView, object_view
+from quorate.language.ir import types
+from quorate.language.ir.capacity import admits, exceeds
+from quorate.language.outline import OBJECT
+from quorate.language.schema.recursive_records import require_capacity
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
+from quorate.language.values.enums import members_of, name_of
+from quorate.language.values.frozen_dicts import CLASSES, OrderedItems
+from quorate.language.values.tuples import Row, assembled, field_names, field_value, is_row
+from quorate.language.values.universe import Universe
+from quorate.support.plurals import counted
+
 from ..formatting import show
 from ..trace import TraceError
 

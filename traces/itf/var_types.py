@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...language.ir import types
+from quorate.language.ir import types
 
 
 def apalache_type(kind: types.Type) -> str:

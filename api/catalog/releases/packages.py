@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from ....support import programs
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind
+from quorate.support import programs
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
@@ -25,7 +25,7 @@ def installed(package: str, version: str, *, dependencies: bool = True) -> Path:
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
     # The explorer's package is slow to import.
-    from ....checkers.specs.explorer.jit.cache import cache_directory
+    from quorate.checkers.specs.explorer.jit.cache import cache_directory
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")

@@ -17,12 +17,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from ....harness.adapter import Control
-from ....harness.user_errors import RemoteException
-from ....language.values.labels import Label
-from ....support.programs import SupervisedProcess
-from ....traces.partial_states import Named
-from ....traces.trace import Setting
+from quorate.harness.adapter import Control
+from quorate.harness.user_errors import RemoteException
+from quorate.language.values.labels import Label
+from quorate.support.programs import SupervisedProcess
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Setting
 
 GRACE = 2.0
 """Seconds that the other process has to end by itself."""

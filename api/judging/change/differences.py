@@ -7,7 +7,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, partial
 
-from ....reports.contents import ReportChange
+from quorate.reports.contents import ReportChange
+
 from ...catalog.settings import assignments
 from .definitions import DefinitionKind, Definitions, readable
 from .outline import DesignOutline, fairness_text

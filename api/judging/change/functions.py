@@ -12,12 +12,13 @@ from enum import Enum
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, Protocol
 
-from ....language.base.diagnostics import read_source, syntax_nodes, syntax_tree
-from ....language.cpython.reachable_code import nested
-from ....language.declare.declarations import mark_of
-from ....language.declare.parts import NamedMixin
-from ....support.annotations import annotations_of
-from ....support.lazy_imports import resolve_lazy_imports
+from quorate.language.base.diagnostics import read_source, syntax_nodes, syntax_tree
+from quorate.language.cpython.reachable_code import nested
+from quorate.language.declare.declarations import mark_of
+from quorate.language.declare.parts import NamedMixin
+from quorate.support.annotations import annotations_of
+from quorate.support.lazy_imports import resolve_lazy_imports
+
 from .definitions import Definition, DefinitionKind
 
 _Function = ast.FunctionDef | ast.AsyncFunctionDef

@@ -10,17 +10,18 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from ....checkers.errors import SpecProblem
-from ....language.base.diagnostics import SpecErrors
-from ....language.base.kinds import ASSERTIONS, SourceSpan
-from ....language.tlaplus.core.specification import Specification
-from ....language.tlaplus.core.structure import attached, detached, digest_of, parts_of
-from ....language.tlaplus.core.terms import Builtin, Call, Definition, Term
-from ....language.tlaplus.modules.finding import text_of
-from ....language.tlaplus.syntax.errors import deep_stack
-from ....reports.contents import OldClaimResult, PromiseChange, ReportChange
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
+from quorate.checkers.errors import SpecProblem
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import ASSERTIONS, SourceSpan
+from quorate.language.tlaplus.core.specification import Specification
+from quorate.language.tlaplus.core.structure import attached, detached, digest_of, parts_of
+from quorate.language.tlaplus.core.terms import Builtin, Call, Definition, Term
+from quorate.language.tlaplus.modules.finding import text_of
+from quorate.language.tlaplus.syntax.errors import deep_stack
+from quorate.reports.contents import OldClaimResult, PromiseChange, ReportChange
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import DEADLOCK, Manifest
 from ...catalog.modules import ModuleModel, module_model

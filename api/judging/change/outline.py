@@ -7,14 +7,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ....language.base.kinds import Kind
-from ....language.declare.claims import actions_named, assumed_by, decorator_of
-from ....language.declare.declarations import Condition, MethodRole, condition_of, mark_of
-from ....language.declare.members import MISSING, DeclaredAttribute
-from ....language.declare.temporal import FairnessDeclaration, refined_claims
-from ....language.inference.variables import written_attributes
-from ....language.process.declaration import ProcessMethod
-from ....traces.trace import Setting
+from quorate.language.base.kinds import Kind
+from quorate.language.declare.claims import actions_named, assumed_by, decorator_of
+from quorate.language.declare.declarations import Condition, MethodRole, condition_of, mark_of
+from quorate.language.declare.members import MISSING, DeclaredAttribute
+from quorate.language.declare.temporal import FairnessDeclaration, refined_claims
+from quorate.language.inference.variables import written_attributes
+from quorate.language.process.declaration import ProcessMethod
+from quorate.traces.trace import Setting
+
 from ...catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ...catalog.model import Model
 from ...catalog.settings import resolve_settings, with_defaults

@@ -6,9 +6,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from ....language.base.kinds import ASSERTIONS
-from ....reports.contents import OldClaimResult, OldClaimVerdict, PromiseChange
-from ....traces.trace import Setting
+from quorate.language.base.kinds import ASSERTIONS
+from quorate.reports.contents import OldClaimResult, OldClaimVerdict, PromiseChange
+from quorate.traces.trace import Setting
+
 from ...catalog.settings import assignments
 from .differences import OutlineComparison
 from .outline import DesignOutline, InstanceOutline

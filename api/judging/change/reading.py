@@ -18,19 +18,20 @@ from enum import Enum
 from types import FunctionType, MethodType, ModuleType, UnionType
 from typing import Any
 
-from ....language.base.sources import is_generated
-from ....language.cpython.object_structure import LANGUAGE, attributes_of, is_written_in_python
-from ....language.cpython.reachable_code import ReachableCode
-from ....language.declare.computed import ComputedDefault
-from ....language.declare.declarations import is_spec, mark_of
-from ....language.declare.members import MISSING, DeclaredAttribute
-from ....language.declare.parts import NamedMixin
-from ....language.declare.processes import expansion_of
-from ....language.inference.variables import is_changed, written_attributes
-from ....language.process.declaration import ProcessMethod
-from ....language.schema.shape import parameter_attributes, variable_attributes
-from ....support.annotations import annotations_of
-from ....traces.display.glossary import class_source
+from quorate.language.base.sources import is_generated
+from quorate.language.cpython.object_structure import LANGUAGE, attributes_of, is_written_in_python
+from quorate.language.cpython.reachable_code import ReachableCode
+from quorate.language.declare.computed import ComputedDefault
+from quorate.language.declare.declarations import is_spec, mark_of
+from quorate.language.declare.members import MISSING, DeclaredAttribute
+from quorate.language.declare.parts import NamedMixin
+from quorate.language.declare.processes import expansion_of
+from quorate.language.inference.variables import is_changed, written_attributes
+from quorate.language.process.declaration import ProcessMethod
+from quorate.language.schema.shape import parameter_attributes, variable_attributes
+from quorate.support.annotations import annotations_of
+from quorate.traces.display.glossary import class_source
+
 from .definitions import Definition, DefinitionKind, Definitions, readable
 from .functions import read_function
 

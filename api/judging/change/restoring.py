@@ -8,7 +8,8 @@ from collections import defaultdict
 from collections.abc import Iterable
 from difflib import SequenceMatcher
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .definitions import SYMBOL
 from .step_checks import (
     CheckChange,

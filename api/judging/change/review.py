@@ -10,13 +10,14 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.declare.claims import BadReferenceError
-from ....reports.changes import Facts, in_order
-from ....reports.contents import ChangeReview, PromiseChange, ReportChange
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.processes import ProcessDied, apart
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.claims import BadReferenceError
+from quorate.reports.changes import Facts, in_order
+from quorate.reports.contents import ChangeReview, PromiseChange, ReportChange
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.processes import ProcessDied, apart
+
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import Manifest
 from ...catalog.registry import from_manifest

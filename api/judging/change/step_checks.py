@@ -11,7 +11,8 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cached_property
 
-from ....language.declare.declarations import choose, require, within
+from quorate.language.declare.declarations import choose, require, within
+
 from .definitions import SYMBOL, DefinitionKind, Definitions, readable, symbols_in
 from .functions import without_names
 

@@ -16,11 +16,12 @@ from textwrap import indent
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ....language.base.kinds import Kind
-from ....language.declare.declarations import MethodRole, constraint, mark_of, marker
-from ....language.declare.flaws import GENERATED
-from ....language.process.declaration import ProcessMethod
-from ....support.errors import UsageError
+from quorate.language.base.kinds import Kind
+from quorate.language.declare.declarations import MethodRole, constraint, mark_of, marker
+from quorate.language.declare.flaws import GENERATED
+from quorate.language.process.declaration import ProcessMethod
+from quorate.support.errors import UsageError
+
 from ...catalog.model import Model
 from ...catalog.registry import with_class
 from .definitions import SYMBOL, DefinitionKind, symbols_in

@@ -8,17 +8,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ....checkers.errors import SpecProblem
-from ....checkers.result import Violation
-from ....language.base.diagnostics import SpecErrors
-from ....language.base.kinds import ASSERTIONS
-from ....reports.contents import OldClaimResult, OldClaimVerdict
-from ....reports.counterexample import counterexample
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
-from ....support.omissions import OmissionKind
-from ....support.results import Status
-from ....traces.trace import Setting
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import Violation
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import ASSERTIONS
+from quorate.reports.contents import OldClaimResult, OldClaimVerdict
+from quorate.reports.counterexample import counterexample
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import OmissionKind
+from quorate.support.results import Status
+from quorate.traces.trace import Setting
+
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import DEADLOCK
 from ...catalog.model import Model

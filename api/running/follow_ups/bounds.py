@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from ....checkers.result import CheckResult
-from ....checkers.specs.boundedness import plain_engine_of, unbounded
-from ....checkers.specs.growth import admitting, limits_of
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
+from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.boundedness import plain_engine_of, unbounded
+from quorate.checkers.specs.growth import admitting, limits_of
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+
 from ...catalog.model import Model
 from ..saving import saved_of
 

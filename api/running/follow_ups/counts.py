@@ -11,17 +11,18 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial
 
-from ....checkers.result import CheckResult
-from ....checkers.specs.explorer.attempt import ExplorerOptions
-from ....checkers.specs.explorer.bfs.search import SearchLimits
-from ....checkers.specs.explorer.check import check
-from ....checkers.specs.explorer.compiled import restricted_to
-from ....checkers.specs.explorer.partial_order.choice import Decision, PartialOrderChoice
-from ....checkers.specs.explorer.partial_order.search import why_not_reducible
-from ....language.instance import Instance
-from ....language.ir.nodes import SpecIR
-from ....language.ir.walk import with_sorts
-from ....support.limits import Deadline
+from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.explorer.attempt import ExplorerOptions
+from quorate.checkers.specs.explorer.bfs.search import SearchLimits
+from quorate.checkers.specs.explorer.check import check
+from quorate.checkers.specs.explorer.compiled import restricted_to
+from quorate.checkers.specs.explorer.partial_order.choice import Decision, PartialOrderChoice
+from quorate.checkers.specs.explorer.partial_order.search import why_not_reducible
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.walk import with_sorts
+from quorate.support.limits import Deadline
+
 from ...catalog.expectations import unmet_counts
 from ...catalog.manifest import InstanceEntry
 from ...catalog.settings import CheckSettings

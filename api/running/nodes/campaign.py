@@ -8,13 +8,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ....checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
-from ....checkers.code.nodes.results import NodeResult
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
-from ....traces.trace import Trace
+from quorate.checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
+from quorate.checkers.code.nodes.results import NodeResult
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.trace import Trace
+
 from ...folders import DEFAULT_TRACE_DIR
 from ...observer import notify, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest

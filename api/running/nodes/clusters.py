@@ -7,14 +7,15 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ....checkers.code.nodes.layout import ClusterLayout
-from ....checkers.code.nodes.tester import NodeTester
-from ....harness.nodes.base import node_system
-from ....harness.nodes.events import NodeSystem
-from ....harness.nodes.options import NodeOptions
-from ....language.observable import observable
-from ....support.errors import UsageError
-from ....traces.trace import Setting, Trace
+from quorate.checkers.code.nodes.layout import ClusterLayout
+from quorate.checkers.code.nodes.tester import NodeTester
+from quorate.harness.nodes.base import node_system
+from quorate.harness.nodes.events import NodeSystem
+from quorate.harness.nodes.options import NodeOptions
+from quorate.language.observable import observable
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting, Trace
+
 from ...catalog.built_in import is_built_in
 from ...catalog.layers import select_layer
 from ...catalog.manifest import Manifest

@@ -6,18 +6,18 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from ....checkers.code.nodes.results import NodeFailure
-from ....harness.nodes.events import EventKind, NodeEvent, RecordedEvent
-from ....language.base.kinds import Kind
-from ....language.values.core import Node, Value
-from ....language.values.labels import Label
-from ....support.errors import abridged
-from ....support.plurals import counted
-from ....traces.claims.explanation import Explanation, MarkedValue
-from ....traces.display.events import OPAQUE
-from ....traces.formatting import show, show_briefly
-from ....traces.partial_states import Named
-from ....traces.trace import Trace, TraceMeta
+from quorate.checkers.code.nodes.results import NodeFailure
+from quorate.harness.nodes.events import EventKind, NodeEvent, RecordedEvent
+from quorate.language.base.kinds import Kind
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Label
+from quorate.support.errors import abridged
+from quorate.support.plurals import counted
+from quorate.traces.claims.explanation import Explanation, MarkedValue
+from quorate.traces.display.events import OPAQUE
+from quorate.traces.formatting import show, show_briefly
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Trace, TraceMeta
 
 _LONGEST = 160  # characters of a message or a value
 _QUOTED_WORD = re.compile(r"""(["'])([A-Za-z_]\w*)\1""")

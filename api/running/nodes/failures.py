@@ -7,17 +7,18 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from ....checkers.code.nodes.repeating import states_of
-from ....checkers.code.nodes.results import FailureKind, NodeFailure
-from ....checkers.code.nodes.tester import NodeTester
-from ....reports.summaries import NodeFailureSummary
-from ....support.errors import UsageError, abridged
-from ....support.escaping import plain
-from ....support.version import VERSION
-from ....traces.itf.document import OF_NODES, document_of
-from ....traces.itf.files import render_json, write_atomically
-from ....traces.partial_states import Named
-from ....traces.trace import TraceMeta, stored
+from quorate.checkers.code.nodes.repeating import states_of
+from quorate.checkers.code.nodes.results import FailureKind, NodeFailure
+from quorate.checkers.code.nodes.tester import NodeTester
+from quorate.reports.summaries import NodeFailureSummary
+from quorate.support.errors import UsageError, abridged
+from quorate.support.escaping import plain
+from quorate.support.version import VERSION
+from quorate.traces.itf.document import OF_NODES, document_of
+from quorate.traces.itf.files import render_json, write_atomically
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import TraceMeta, stored
+
 from ...catalog.named_code import replay_command
 from ...catalog.objects import IN_MEMORY
 from ...folders import require_writable

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from ....harness.nodes.events import EventKind, Request
-from ....harness.nodes.schedule import NodeSchedule, NodeStep
-from ....harness.simulation.steps import CrashPoint
-from ....traces.itf.document import OF_NODES, ItfDocument, is_index, object_at, text_at
-from ....traces.itf.files import encode_header
-from ....traces.itf.untyped import for_display
-from ....traces.itf.values import Json, fail
-from ....traces.trace import Trace
+from quorate.harness.nodes.events import EventKind, Request
+from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.harness.simulation.steps import CrashPoint
+from quorate.traces.itf.document import OF_NODES, ItfDocument, is_index, object_at, text_at
+from quorate.traces.itf.files import encode_header
+from quorate.traces.itf.untyped import for_display
+from quorate.traces.itf.values import Json, fail
+from quorate.traces.trace import Trace
 
 VERSION = 1
 _LATEST = 1 << 53  # milliseconds

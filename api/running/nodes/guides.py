@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ....checkers.errors import SpecProblem
-from ....checkers.result import INTERRUPTED, PYTHON
-from ....language.ir.capacity import CapacityLimitReached
-from ....support.errors import UsageError
-from ....support.limits import NO_DEADLINE, Deadline
-from ....traces.itf.document import ItfDocument, read_document
-from ....traces.trace import Trace
+from quorate.checkers.errors import SpecProblem
+from quorate.checkers.result import INTERRUPTED, PYTHON
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.support.errors import UsageError
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.trace import Trace
+
 from ...cache.entries import guides_key, read_entry, write_entry
 from ...catalog.built_in import CORPUS, is_built_in, manifests_in
 from ...catalog.manifest import Manifest
@@ -119,7 +120,7 @@ def _searched(model: Model, settings: CheckSettings, deadline: Deadline) -> dict
 
 
 def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[str, ItfDocument]:
-    from ....checkers.specs.explorer import explore
+    from quorate.checkers.specs.explorer import explore
 
     seconds = None if deadline.seconds is None else max(deadline.remaining, 0.01)
     try:

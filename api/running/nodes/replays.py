@@ -7,20 +7,21 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ....checkers.code.nodes.campaign import NodeTester, repeat_schedule, replay_trace
-from ....checkers.code.nodes.results import NodeResult
-from ....harness.judgement import CodeGrade, ReplayVerdict
-from ....harness.nodes.events import NodeSystem
-from ....harness.replay import IMPLEMENTATION
-from ....harness.simulation.session import LINEARIZABLE
-from ....reports.summaries import NodeVerdict, ReplaySummary
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.omissions import Omission, OmissionKind, as_limits
-from ....support.plurals import counted
-from ....support.results import Status
-from ....traces.itf.document import ItfDocument
-from ....traces.trace import Outcome, Trace, TraceError
+from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, replay_trace
+from quorate.checkers.code.nodes.results import NodeResult
+from quorate.harness.judgement import CodeGrade, ReplayVerdict
+from quorate.harness.nodes.events import NodeSystem
+from quorate.harness.replay import IMPLEMENTATION
+from quorate.harness.simulation.session import LINEARIZABLE
+from quorate.reports.summaries import NodeVerdict, ReplaySummary
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import Status
+from quorate.traces.itf.document import ItfDocument
+from quorate.traces.trace import Outcome, Trace, TraceError
+
 from ...catalog.model import Model
 from ...catalog.settings import assignments
 from ...observer import running_user_code

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ....checkers.code.nodes.layout import ClusterLayout
-from ....checkers.code.nodes.waypoints import Waypoint, hosts_in, waypoints_of
-from ....checkers.code.stress.target import StressTarget
-from ....language.observable import observable
-from ....support.errors import UsageError
-from ....support.limits import NO_DEADLINE, Deadline
+from quorate.checkers.code.nodes.layout import ClusterLayout
+from quorate.checkers.code.nodes.waypoints import Waypoint, hosts_in, waypoints_of
+from quorate.checkers.code.stress.target import StressTarget
+from quorate.language.observable import observable
+from quorate.support.errors import UsageError
+from quorate.support.limits import NO_DEADLINE, Deadline
+
 from ...catalog.model import Model
 from ...catalog.registry import find
 from ...catalog.settings import assignments, resolve_settings

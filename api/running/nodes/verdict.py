@@ -6,15 +6,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ....checkers.code.nodes.results import ClaimCoverage, NodeResult
-from ....checkers.code.nodes.tester import NodeTester
-from ....checkers.result import INTERRUPTED
-from ....language.instance import Instance
-from ....reports.summaries import NodeSummary, NodeVerdict, RunInputs
-from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
-from ....support.plurals import counted
-from ....support.results import CommandResult
-from ....traces.trace import stored
+from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
+from quorate.checkers.code.nodes.tester import NodeTester
+from quorate.checkers.result import INTERRUPTED
+from quorate.language.instance import Instance
+from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import CommandResult
+from quorate.traces.trace import stored
+
 from ...catalog.model import Model
 from ...observer import current_observer
 from ..instances import under_python

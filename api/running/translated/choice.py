@@ -7,18 +7,19 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 
-from ....checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion
-from ....checkers.specs.cpython.search import CPythonStateSearch
-from ....checkers.specs.translated.cache import NoTranslations, TranslationFiles
-from ....checkers.specs.translated.pilot import Pilot
-from ....language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
-from ....language.instance import Instance
-from ....language.machine import MachineState
-from ....language.translated import TranslatableInstance, TranslatedInstance
-from ....support.errors import UsageError
-from ....support.escaping import plain
-from ....support.files import from_here
-from ....support.limits import Deadline
+from quorate.checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion
+from quorate.checkers.specs.cpython.search import CPythonStateSearch
+from quorate.checkers.specs.translated.cache import NoTranslations, TranslationFiles
+from quorate.checkers.specs.translated.pilot import Pilot
+from quorate.language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.machine import MachineState
+from quorate.language.translated import TranslatableInstance, TranslatedInstance
+from quorate.support.errors import UsageError
+from quorate.support.escaping import plain
+from quorate.support.files import from_here
+from quorate.support.limits import Deadline
+
 from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import doing, progress_meter
@@ -106,7 +107,7 @@ class OutlineCheck:
             self._compiled = self._translator.translated(states)
 
     def _end_pilot(self, states: Collection[MachineState]) -> None:
-        from ....checkers.specs.explorer.jit.kernel_code import build_ahead  # It loads LLVM.
+        from quorate.checkers.specs.explorer.jit.kernel_code import build_ahead  # It loads LLVM.
 
         build_ahead()
         self._translate(states)

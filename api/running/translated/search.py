@@ -6,18 +6,19 @@ import math
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ....checkers.errors import InternalDisagreement
-from ....checkers.result import SWARM, CheckResult, SecondOpinion, Verdict
-from ....checkers.specs.cpython.check import UNDER_VIEW
-from ....checkers.specs.second_opinion.background import BackgroundComparison
-from ....checkers.specs.second_opinion.budgets import budget
-from ....checkers.specs.translated import results
-from ....checkers.specs.translated.comparison import TranslationCrossCheck
-from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
-from ....language.instance import Instance
-from ....language.translated import TranslatedInstance
-from ....support.limits import Deadline
-from ....support.omissions import OmissionKind
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import SWARM, CheckResult, SecondOpinion, Verdict
+from quorate.checkers.specs.cpython.check import UNDER_VIEW
+from quorate.checkers.specs.second_opinion.background import BackgroundComparison
+from quorate.checkers.specs.second_opinion.budgets import budget
+from quorate.checkers.specs.translated import results
+from quorate.checkers.specs.translated.comparison import TranslationCrossCheck
+from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.translated import TranslatedInstance
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+
 from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import current_observer, doing

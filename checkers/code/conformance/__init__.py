@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from ....harness.adapter import Adapter
-from ....language.instance import Instance
-from ....support.errors import UsageError
+from quorate.harness.adapter import Adapter
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+
 from ..stages import CampaignStage, stages_named
 from .engine import ConformanceOptions
 from .one_instance import run_from

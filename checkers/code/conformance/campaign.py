@@ -12,20 +12,21 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from ....harness import outside
-from ....harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
-from ....harness.assumptions import Assumptions
-from ....harness.coroutines import strict_awaiting
-from ....harness.event_loop.scheduler import AbortKind
-from ....harness.fail_stop import surviving_exits
-from ....harness.lockstep.coverage import ComparedVariableCounts
-from ....language.instance import Instance
-from ....language.ir.nodes import Kind
-from ....support.limits import NO_DEADLINE, Deadline, Limit
-from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind
-from ....support.processes import ProcessDied
-from ....support.stalls import WorkerStalled
-from ....traces.trace import Outcome, Setting, stored
+from quorate.harness import outside
+from quorate.harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
+from quorate.harness.assumptions import Assumptions
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.event_loop.scheduler import AbortKind
+from quorate.harness.fail_stop import surviving_exits
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit
+from quorate.support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind
+from quorate.support.processes import ProcessDied
+from quorate.support.stalls import WorkerStalled
+from quorate.traces.trace import Outcome, Setting, stored
+
 from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
@@ -259,7 +260,7 @@ class _Campaign:
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
         self.is_on_server = outside.has_relayed()
         if self.is_on_server and is_threaded(self.adapter):
-            from ....harness.event_loop.intercepting import wrap_all_locks_once
+            from quorate.harness.event_loop.intercepting import wrap_all_locks_once
 
             wrap_all_locks_once.cache_clear()  # The steps may have imported modules with locks.
             wrap_all_locks_once()

@@ -10,10 +10,10 @@ from itertools import takewhile
 
 import numpy as np
 
-from ....harness.adapter import Adapter
-from ....harness.lockstep.coverage import ComparedVariableCounts
-from ....harness.lockstep.results import SpecResults
-from ....harness.lockstep.session_run import (
+from quorate.harness.adapter import Adapter
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.results import SpecResults
+from quorate.harness.lockstep.session_run import (
     SHORT_WAIT,
     InlineExecutor,
     ReasonParts,
@@ -21,12 +21,13 @@ from ....harness.lockstep.session_run import (
     SessionRun,
     is_passive,
 )
-from ....language.values.labels import Label
-from ....support.plurals import counted
-from ....traces.differences import FieldDiff, state_differences
-from ....traces.formatting import step_text
-from ....traces.partial_states import Named
-from ....traces.trace import Outcome, Setting
+from quorate.language.values.labels import Label
+from quorate.support.plurals import counted
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome, Setting
+
 from .graph import SpecGraph
 from .moves import Mask
 

@@ -9,21 +9,22 @@ from itertools import chain, islice
 
 import numpy as np
 
-from ....harness.adapter import Adapter, Control
-from ....harness.assumptions import Assumptions
-from ....harness.lockstep.coverage import ComparedVariableCounts
-from ....harness.lockstep.session_run import LONG_WAIT, call_limit
-from ....language.bound_parameters import bound_names
-from ....language.instance import Instance
-from ....language.ir.bounds import bounds
-from ....language.ir.walk import state_written
-from ....language.outline import SpecOutline
-from ....support.limits import NO_DEADLINE, Deadline
-from ....support.omissions import OmissionKind
-from ....support.plurals import counted
-from ....traces.claims.lassos import finite_runs_note
-from ....traces.claims.verification import variables_read
-from ....traces.trace import Outcome, stored
+from quorate.harness.adapter import Adapter, Control
+from quorate.harness.assumptions import Assumptions
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.session_run import LONG_WAIT, call_limit
+from quorate.language.bound_parameters import bound_names
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.walk import state_written
+from quorate.language.outline import SpecOutline
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.claims.lassos import finite_runs_note
+from quorate.traces.claims.verification import variables_read
+from quorate.traces.trace import Outcome, stored
+
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ..stages import CampaignStage

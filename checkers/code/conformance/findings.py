@@ -8,9 +8,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ....language.values.labels import Label
-from ....support.shrinking import shrink
-from ....traces.trace import Outcome, Setting, Trace, TraceMeta
+from quorate.language.values.labels import Label
+from quorate.support.shrinking import shrink
+from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta
+
 from .driving import PlannedWalk, WalkFailure
 from .graph import SpecGraph
 from .planning import ShortestPathTree

@@ -6,17 +6,18 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
-from ....harness.assumptions import Assumptions
-from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
-from ....harness.lockstep.torn_steps import ends_after_crash, steps_from
-from ....language.instance import Instance
-from ....language.ir.nodes import PropertyKind
-from ....language.retries import AutoCapacityEvaluator
-from ....language.semantics import Semantics
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....traces.claims.disabled import FalseGuard, false_guards
-from ....traces.partial_states import Named
+from quorate.harness.assumptions import Assumptions
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
+from quorate.harness.lockstep.torn_steps import ends_after_crash, steps_from
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.claims.disabled import FalseGuard, false_guards
+from quorate.traces.partial_states import Named
+
 from ...specs.explorer.queries.graph import StateGraph
 from .moves import CoverageGraph
 from .roles.network import Network

@@ -8,13 +8,14 @@ from dataclasses import replace
 from enum import Enum
 from functools import partial
 
-from ....harness.adapter import Adapter
-from ....harness.direct import DirectAdapter
-from ....language.base.diagnostics import SpecErrors
-from ....language.cpython_fallback import uncompiled, under_cpython
-from ....language.instance import Instance, instantiate
-from ....support.omissions import Omission, OmissionKind
-from ....traces.trace import Setting, stored
+from quorate.harness.adapter import Adapter
+from quorate.harness.direct import DirectAdapter
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.cpython_fallback import uncompiled, under_cpython
+from quorate.language.instance import Instance, instantiate
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.trace import Setting, stored
+
 from ...specs.confirmed_instances import confirmed_or_uncompiled
 from ...specs.second_opinion.aliasing import may_differ
 from ...specs.string_coverage import untried_in

@@ -6,10 +6,11 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from ....language.instance import Instance
-from ....language.outline import SpecOutline
-from ....language.values.core import State
-from ....language.values.labels import Label
+from quorate.language.instance import Instance
+from quorate.language.outline import SpecOutline
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+
 from ...result import INTERRUPTED
 from ...specs.cpython.search import OUTSIDE, CPythonStateSearch, PythonSearchLimits
 from ...specs.explorer.bfs.search import SearchEnd

@@ -8,19 +8,20 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from ....harness.adapter import Control
-from ....harness.lockstep.coverage import pending_work
-from ....harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
-from ....harness.replay import IMPLEMENTATION, SPEC
-from ....language.values.core import State
-from ....language.values.labels import Label
-from ....support.earlier_arguments import convert_texts, earlier_arguments
-from ....support.omissions import Omission, OmissionKind, SourceLine, sentences
-from ....support.plurals import counted
-from ....support.results import Status, VerdictEnum
-from ....traces.differences import FieldDiff, unified
-from ....traces.partial_states import Named
-from ....traces.trace import Outcome, Setting, Trace
+from quorate.harness.adapter import Control
+from quorate.harness.lockstep.coverage import pending_work
+from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
+from quorate.harness.replay import IMPLEMENTATION, SPEC
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
+from quorate.support.plurals import counted
+from quorate.support.results import Status, VerdictEnum
+from quorate.traces.differences import FieldDiff, unified
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome, Setting, Trace
+
 from ..stages import CampaignStage
 from .tested_guards import GuardVerdict, TestedGuard
 

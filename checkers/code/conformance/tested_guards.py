@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from ....support.omissions import SourceLine
-from ....support.plurals import counted
+from quorate.support.omissions import SourceLine
+from quorate.support.plurals import counted
 
 
 class GuardVerdict(Enum):

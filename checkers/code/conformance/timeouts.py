@@ -11,10 +11,10 @@ from contextlib import closing
 from enum import Enum
 from typing import Any, Protocol, TypeVar
 
-from ....harness.lockstep.session_run import InlineExecutor, leave_behind
-from ....language.base.stack import on_large_stack
-from ....support.limits import NO_DEADLINE, Deadline
-from ....support.stalls import OVERTIME, is_excused, promise_progress
+from quorate.harness.lockstep.session_run import InlineExecutor, leave_behind
+from quorate.language.base.stack import on_large_stack
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.stalls import OVERTIME, is_excused, promise_progress
 
 W = TypeVar("W", contravariant=True)
 

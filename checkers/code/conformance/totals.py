@@ -8,8 +8,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ....harness.adapter import Control
-from ....harness.outside import Contact, OutsideRecord
+from quorate.harness.adapter import Control
+from quorate.harness.outside import Contact, OutsideRecord
+
 from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
 

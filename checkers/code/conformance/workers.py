@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from ....support.errors import UsageError
-from ....support.processes import FinishedTask, ProcessDied, ProcessPool
+from quorate.support.errors import UsageError
+from quorate.support.processes import FinishedTask, ProcessDied, ProcessPool
 
 T = TypeVar("T")
 

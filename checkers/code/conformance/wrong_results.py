@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from ....harness.lockstep.result_record import WrongResult
-from ....harness.lockstep.session_run import ReasonParts
-from ....language.instance import Instance
-from ....traces.trace import Outcome, Trace, TraceMeta
+from quorate.harness.lockstep.result_record import WrongResult
+from quorate.harness.lockstep.session_run import ReasonParts
+from quorate.language.instance import Instance
+from quorate.traces.trace import Outcome, Trace, TraceMeta
+
 from .result import Divergence, DivergenceGroup
 
 

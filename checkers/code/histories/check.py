@@ -13,9 +13,10 @@ from operator import attrgetter
 from os import PathLike
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.limits import Limit, LimitReached
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.omissions import Omission, OmissionKind
+
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import ConflictSentences, NonLinearizableExplainer

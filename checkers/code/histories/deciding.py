@@ -6,7 +6,8 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from ....support.limits import Limit, LimitReached
+from quorate.support.limits import Limit, LimitReached
+
 from . import queues
 from .appends import revealed
 from .history import NEVER, Operation, before

@@ -18,8 +18,9 @@ from itertools import islice, permutations
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from ....support.limits import Limit
-from ....support.shrinking import shrink
+from quorate.support.limits import Limit
+from quorate.support.shrinking import shrink
+
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .differences import Difference, OperationLabels, client, differences, has_steps, steps_or_whole
 from .history import ASKING, NEVER, History, Operation, before

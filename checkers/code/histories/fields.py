@@ -11,9 +11,10 @@ from itertools import chain, compress, islice, repeat
 from operator import contains
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind
-from ....support.suggestions import unknown
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.suggestions import unknown
+
 from .decimals import (
     are_decimals,
     decimal_value,

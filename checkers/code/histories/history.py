@@ -9,10 +9,11 @@ from itertools import islice
 from operator import attrgetter, le
 from typing import Any
 
-from ....support.earlier_arguments import convert_texts, earlier_arguments
-from ....support.errors import UsageError
-from ....support.memory import without_collector
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.errors import UsageError
+from quorate.support.memory import without_collector
+from quorate.support.omissions import Omission, OmissionKind
+
 from .edn import BadLineError
 from .fields import ASKING as ASKING
 from .fields import NEXT_FILE as NEXT_FILE

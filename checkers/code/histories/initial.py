@@ -11,8 +11,9 @@ from itertools import islice, takewhile
 from operator import attrgetter
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.limits import LimitReached
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+
 from ...result import Verdict
 from .differences import steps_or_whole
 from .history import NEVER, Operation

@@ -11,9 +11,9 @@ from contextlib import contextmanager
 from itertools import chain
 from typing import TypeVar
 
-from ....support.limits import Deadline, Limit, LimitReached
-from ....support.memory import free_memory
-from ....support.system import resident_memory
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.memory import free_memory
+from quorate.support.system import resident_memory
 
 T = TypeVar("T")
 

@@ -8,8 +8,9 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any, ClassVar
 
-from ....support.errors import UsageError
-from ....support.memory import without_collector
+from quorate.support.errors import UsageError
+from quorate.support.memory import without_collector
+
 from . import queues, unique_writes
 from .history import NEVER, Operation
 from .kernel import ADD, ANY, APPEND, IS, IS_NOT, KEEP, SET

@@ -14,7 +14,8 @@ from itertools import accumulate
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from ....support.limits import LimitReached
+from quorate.support.limits import LimitReached
+
 from .history import NEVER, Operation
 from .limits import HistoryBudget
 

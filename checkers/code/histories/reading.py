@@ -16,9 +16,10 @@ from itertools import chain, count, islice
 from os import PathLike, fspath
 from typing import Any, BinaryIO, NamedTuple, TextIO, cast
 
-from ....support.errors import UsageError
-from ....support.files import decoded
-from ....support.omissions import OmissionKind
+from quorate.support.errors import UsageError
+from quorate.support.files import decoded
+from quorate.support.omissions import OmissionKind
+
 from . import edn
 from .edn import BadLineError
 from .fields import Event, Fields, HistoryReading, is_type, is_usual_name, mapped_names

@@ -16,9 +16,10 @@ from pathlib import Path
 from typing import Any, TypeVar, cast
 from weakref import WeakKeyDictionary
 
-from ....support.annotations import signature_of
-from ....support.errors import UsageError
-from ....support.files import write_whole
+from quorate.support.annotations import signature_of
+from quorate.support.errors import UsageError
+from quorate.support.files import write_whole
+
 from .fields import RESPONSE
 from .models import MODELS
 from .values import frozen, thawed

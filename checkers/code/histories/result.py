@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from ....support.escaping import plain
-from ....support.omissions import Omission, OmissionKind, as_limits, doubt_lines
-from ....support.plurals import counted
+from quorate.support.escaping import plain
+from quorate.support.omissions import Omission, OmissionKind, as_limits, doubt_lines
+from quorate.support.plurals import counted
+
 from ...result import Verdict
 from .differences import OperationLabels, client
 from .history import NEVER, History, Operation

@@ -7,7 +7,8 @@ from collections.abc import Hashable, Sequence
 from heapq import heappush, heapreplace
 from typing import Any
 
-from ....support.limits import Limit, LimitReached
+from quorate.support.limits import Limit, LimitReached
+
 from . import kernel as k
 from .history import NEVER, Operation
 from .limits import HistoryBudget

@@ -19,7 +19,7 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
 from typing import Any
 
-from ....language.cpython.declared_types import (
+from quorate.language.cpython.declared_types import (
     ANYTHING,
     DeclaredCollection,
     DeclaredEnum,
@@ -29,18 +29,19 @@ from ....language.cpython.declared_types import (
     DeclaredType,
     DeclaredUnion,
 )
-from ....language.cpython.machine import SpecMachine
-from ....language.cpython.rules import ActionRule
-from ....language.cpython.snapshots import Snapshot
-from ....language.cpython.views import plain_result
-from ....language.cpython_fallback import machine_of
-from ....language.declare.members import evaluated
-from ....language.machine import MachineStep
-from ....language.spec import Spec
-from ....language.values.core import Node
-from ....language.values.labels import Trap
-from ....support.annotations import annotations_of, signature_of
-from ....support.errors import UsageError
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.rules import ActionRule
+from quorate.language.cpython.snapshots import Snapshot
+from quorate.language.cpython.views import plain_result
+from quorate.language.cpython_fallback import machine_of
+from quorate.language.declare.members import evaluated
+from quorate.language.machine import MachineStep
+from quorate.language.spec import Spec
+from quorate.language.values.core import Node
+from quorate.language.values.labels import Trap
+from quorate.support.annotations import annotations_of, signature_of
+from quorate.support.errors import UsageError
+
 from .history import NEVER, Operation
 from .limits import HistoryBudget
 from .models import NOTHING, BadOperation, Outcome, SequentialModel

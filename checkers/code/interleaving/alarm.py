@@ -12,13 +12,14 @@ from contextlib import contextmanager
 from itertools import takewhile
 from types import CodeType, FrameType
 
-from ....harness import outside
-from ....harness.event_loop.frames import Line, innermost_line, thread_stack
-from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import duration
-from ....harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
-from ....harness.user_errors import is_foreign
-from ....support.stalls import charged_time, is_excused
+from quorate.harness import outside
+from quorate.harness.event_loop.frames import Line, innermost_line, thread_stack
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import duration
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
+from quorate.harness.user_errors import is_foreign
+from quorate.support.stalls import charged_time, is_excused
+
 from .timeline import TimelineRecorder
 
 SPINS = "spins"

@@ -14,7 +14,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from ....harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.schedule import Schedule
+
 from .coverage import ThreadCoverage
 from .enumeration import (
     PREEMPTIONS,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ....support.plurals import counted
+from quorate.support.plurals import counted
 
 
 @dataclass(frozen=True)

@@ -13,8 +13,9 @@ from itertools import count
 from random import Random
 from typing import NamedTuple
 
-from ....harness.event_loop.schedule import SWITCH, Schedule, ScheduleDecision
-from ....harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.schedule import SWITCH, Schedule, ScheduleDecision
+from quorate.harness.event_loop.scheduler import DelayChooser
+
 from .coverage import ThreadCoverage
 from .running import ScheduledRun
 

@@ -10,17 +10,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
-from ....harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
-from ....harness.event_loop.scheduler import AbortKind, AbortReason
-from ....support.earlier_arguments import convert_texts, earlier_arguments
-from ....support.errors import UsageError
-from ....support.files import read_text, write_whole
-from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences
-from ....support.passwords import without_passwords
-from ....support.plurals import counted
-from ....support.results import Status, StrVerdictEnum
-from ....traces.display.statements import statement_lines
-from ....traces.statements import StatementEvent, StatementRow, statements_json
+from quorate.harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.errors import UsageError
+from quorate.support.files import read_text, write_whole
+from quorate.support.omissions import Omission, OmissionKind, doubt_lines, sentences
+from quorate.support.passwords import without_passwords
+from quorate.support.plurals import counted
+from quorate.support.results import Status, StrVerdictEnum
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.statements import StatementEvent, StatementRow, statements_json
+
 from .coverage import ThreadCoverage
 from .running import ScheduledRun
 from .timeline import table_lines

@@ -14,8 +14,8 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
-from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import (
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import (
     CANCEL,
     ZEROS,
     Schedule,
@@ -23,7 +23,7 @@ from ....harness.event_loop.schedule import (
     duration,
     mortal_functions,
 )
-from ....harness.event_loop.scheduler import (
+from quorate.harness.event_loop.scheduler import (
     UNNAMED,
     AbortKind,
     AbortReason,
@@ -31,10 +31,11 @@ from ....harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
-from ....harness.event_loop.threaded import native, switching
-from ....support.omissions import Omission, OmissionKind
-from ....support.stalls import OVERTIME, ending_within
-from ....traces.statements import StatementRow
+from quorate.harness.event_loop.threaded import native, switching
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.stalls import OVERTIME, ending_within
+from quorate.traces.statements import StatementRow
+
 from .alarm import BLOCKING, SPINS, Alarm
 from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told

@@ -20,11 +20,15 @@ from functools import partial
 from itertools import count
 from typing import Any, TypeVar
 
-from ....harness import outside
-from ....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
-from ....harness.event_loop.plain_hosts import host_plain_functions
-from ....harness.event_loop.real_sockets import watching_first
-from ....harness.event_loop.schedule import (
+from quorate.harness import outside
+from quorate.harness.event_loop.intercepting import (
+    intercepting,
+    number_newer_classes,
+    wrap_all_locks,
+)
+from quorate.harness.event_loop.plain_hosts import host_plain_functions
+from quorate.harness.event_loop.real_sockets import watching_first
+from quorate.harness.event_loop.schedule import (
     CANCEL,
     DEATHS,
     FAULTS,
@@ -36,16 +40,17 @@ from ....harness.event_loop.schedule import (
     crashing_functions,
     duration,
 )
-from ....harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
-from ....harness.event_loop.threaded.libraries import checked_libraries
-from ....harness.event_loop.threaded.threads import as_program
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
-from ....support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
-from ....support.plurals import counted
-from ....support.processes import ForkedWorker, ProcessDied, ProcessPool
-from ....support.stalls import OVERTIME, WorkerStalled
-from ....support.system import usable_cores
+from quorate.harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
+from quorate.harness.event_loop.threaded.libraries import checked_libraries
+from quorate.harness.event_loop.threaded.threads import as_program
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool
+from quorate.support.stalls import OVERTIME, WorkerStalled
+from quorate.support.system import usable_cores
+
 from .alarm import BLOCKING, BLOCKS, SPINS
 from .alternation import AlternatingSearch, Trial
 from .coverage import ThreadCoverage

@@ -6,8 +6,15 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import permutations
 
-from ....harness.event_loop.schedule import FORGET, LATE, STALL, ZEROS, Schedule, ScheduleDecision
-from ....support.shrinking import shrink
+from quorate.harness.event_loop.schedule import (
+    FORGET,
+    LATE,
+    STALL,
+    ZEROS,
+    Schedule,
+    ScheduleDecision,
+)
+from quorate.support.shrinking import shrink
 
 _ROUND = [digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5)]
 _MERGED = 8  # delays of which all pairs are tried

@@ -13,8 +13,8 @@ from functools import cached_property
 from random import Random
 from typing import NamedTuple
 
-from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import (
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import (
     CRASH,
     DEATHS,
     FORGET,
@@ -27,8 +27,8 @@ from ....harness.event_loop.schedule import (
     Schedule,
     ScheduleDecision,
 )
-from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
-from ....harness.event_loop.servers.faults import ServerUse
+from quorate.harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
+from quorate.harness.event_loop.servers.faults import ServerUse
 
 _BREAKS = 3  # of connections to servers in a run, by each kind of fault
 _RANDOM_KILLS = 40

@@ -14,7 +14,7 @@ from traceback import walk_tb
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ....harness.event_loop.frames import (
+from quorate.harness.event_loop.frames import (
     Line,
     await_stack,
     is_database_frame,
@@ -22,11 +22,11 @@ from ....harness.event_loop.frames import (
     program_lines,
     thread_stack,
 )
-from ....harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_name
-from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
-from ....harness.event_loop.servers.recording import StatementRecorder
-from ....harness.event_loop.threaded.threads import ScheduledThread
-from ....harness.user_errors import is_own, place_in_package
+from quorate.harness.event_loop.loop import DeterministicTask, SimulatedLoop, task_name
+from quorate.harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
+from quorate.harness.event_loop.servers.recording import StatementRecorder
+from quorate.harness.event_loop.threaded.threads import ScheduledThread
+from quorate.harness.user_errors import is_own, place_in_package
 
 _KEPT = 5000
 _LIBRARY_ROWS = 3  # in one stretch

@@ -8,10 +8,10 @@ import traceback
 from types import FrameType
 from typing import Any
 
-from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import LATE, STALL, ScheduleDecision
-from ....harness.event_loop.scheduler import SLACK
-from ....harness.user_errors import is_foreign, place
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import LATE, STALL, ScheduleDecision
+from quorate.harness.event_loop.scheduler import SLACK
+from quorate.harness.user_errors import is_foreign, place
 
 _LONG = 1.0  # seconds of delays: tests give their leases and caches about so long to live
 _CLOCKS = {"time", "monotonic", "perf_counter", "current_time", "now", "utcnow"}

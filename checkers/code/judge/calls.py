@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ....harness.history import (
+from quorate.harness.history import (
     Answer,
     Call,
     CallerVariables,
@@ -16,8 +16,8 @@ from ....harness.history import (
     Refusal,
     SeveralCommits,
 )
-from ....language.values.labels import Label
-from ....traces.partial_states import IGNORE
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import IGNORE
 
 
 @dataclass(eq=False)

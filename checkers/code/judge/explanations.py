@@ -13,14 +13,15 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import combinations
 
-from ....harness.history import CallerVariables, Fault, History
-from ....harness.lockstep.results import result_differences
-from ....harness.lockstep.session_run import BY_ENVIRONMENT
-from ....harness.lockstep.torn_steps import may_replace
-from ....language.base.kinds import Kind
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Trap
-from ....traces.partial_states import IGNORE
+from quorate.harness.history import CallerVariables, Fault, History
+from quorate.harness.lockstep.results import result_differences
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.torn_steps import may_replace
+from quorate.language.base.kinds import Kind
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.partial_states import IGNORE
+
 from .calls import CallSpan, calls_of
 from .messages import taken_by
 from .steps import SpecSteps

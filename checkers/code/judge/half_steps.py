@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from itertools import islice
 
-from ....language.base.kinds import PropertyKind
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....traces.differences import filled, state_differences
-from ....traces.partial_states import Named
+from quorate.language.base.kinds import PropertyKind
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.differences import filled, state_differences
+from quorate.traces.partial_states import Named
+
 from .steps import SpecSteps
 
 _ONWARD = 30_000  # states that are searched from half a step

@@ -6,14 +6,15 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from ....harness.history import Call, FreeRun, History, Observation, Reboot
-from ....harness.lockstep.coverage import hidden_parts
-from ....harness.lockstep.results import result_differences
-from ....language.semantics import ObservableSemantics
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap
-from ....traces.differences import FieldDiff, state_differences
-from ....traces.partial_states import IGNORE, Named
+from quorate.harness.history import Call, FreeRun, History, Observation, Reboot
+from quorate.harness.lockstep.coverage import hidden_parts
+from quorate.harness.lockstep.results import result_differences
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.partial_states import IGNORE, Named
+
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks

@@ -9,15 +9,15 @@ from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeGuard
 
-from ....harness.lockstep.torn_steps import holds_message
-from ....language.base.kinds import Kind
-from ....language.cpython.views import as_viewed
-from ....language.values.core import FrozenBag, Value
-from ....language.values.labels import Label
-from ....language.values.tla import TlaFunction, TlaSequence, TlaValue
-from ....traces.differences import differences
-from ....traces.display.events import message_of
-from ....traces.plain_values import in_form_of
+from quorate.harness.lockstep.torn_steps import holds_message
+from quorate.language.base.kinds import Kind
+from quorate.language.cpython.views import as_viewed
+from quorate.language.values.core import FrozenBag, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import TlaFunction, TlaSequence, TlaValue
+from quorate.traces.differences import differences
+from quorate.traces.display.events import message_of
+from quorate.traces.plain_values import in_form_of
 
 
 def taken_by(label: Label, networks: Iterable[Value]) -> tuple[Value, ...]:

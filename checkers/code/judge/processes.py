@@ -7,12 +7,13 @@ from collections.abc import Iterable
 from functools import cache
 from itertools import count, islice
 
-from ....harness.history import FreeRun, ProcessesEnd
-from ....language.base.kinds import Kind
-from ....language.declare.processes import ALL_ENDED
-from ....language.values.core import State
-from ....language.values.labels import Trap
-from ....traces.partial_states import Named
+from quorate.harness.history import FreeRun, ProcessesEnd
+from quorate.language.base.kinds import Kind
+from quorate.language.declare.processes import ALL_ENDED
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.traces.partial_states import Named
+
 from .steps import SpecSteps
 
 _MOST = 20_000  # states in which processes are followed

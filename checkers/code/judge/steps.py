@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
-from ....harness.history import History
-from ....language.base.kinds import PropertyKind
-from ....language.semantics import ObservableSemantics, StepOutcome
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....traces.differences import state_differences
-from ....traces.partial_states import Named
+from quorate.harness.history import History
+from quorate.language.base.kinds import PropertyKind
+from quorate.language.semantics import ObservableSemantics, StepOutcome
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.differences import state_differences
+from quorate.traces.partial_states import Named
 
 _KEPT = 1 << 16  # results of each kind
 _NEARBY = 200  # states in which the results of an action are looked for

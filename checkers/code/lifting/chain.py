@@ -6,24 +6,24 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 
-from ....language.base.sources import class_file
-from ....language.cpython.program import SpecProgram
-from ....language.declare.declarations import mark_of
-from ....language.evaluation.evaluator import IREvaluator
-from ....language.instance import Instance, instantiate
-from ....language.ir.nodes import Refinement, SpecIR
-from ....language.ir.types import NodeType, Type
-from ....language.ir.walk import state_read
-from ....language.reference import ReferenceSemantics
-from ....language.retries import with_capacity
-from ....language.schema.shape import SpecSchema, shape_of
-from ....language.spec import sizes
-from ....language.values.core import State, Value
-from ....language.values.labels import Trap, Trapped
-from ....language.values.universe import Universe
-from ....support.errors import UsageError
-from ....traces.itf.values import Json, ValueCodec
-from ....traces.trace import stored
+from quorate.language.base.sources import class_file
+from quorate.language.cpython.program import SpecProgram
+from quorate.language.declare.declarations import mark_of
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.instance import Instance, instantiate
+from quorate.language.ir.nodes import Refinement, SpecIR
+from quorate.language.ir.types import NodeType, Type
+from quorate.language.ir.walk import state_read
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.retries import with_capacity
+from quorate.language.schema.shape import SpecSchema, shape_of
+from quorate.language.spec import sizes
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.universe import Universe
+from quorate.support.errors import UsageError
+from quorate.traces.itf.values import Json, ValueCodec
+from quorate.traces.trace import stored
 
 
 def refinements_to(concrete: type, abstract: type, through: Sequence[str] = ()) -> tuple[str, ...]:

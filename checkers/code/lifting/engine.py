@@ -6,16 +6,17 @@ from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
-from ....harness.lockstep.coverage import hidden_parts
-from ....harness.replay import ReplayResult, replay
-from ....language.ir.walk import state_read
-from ....language.retries import with_capacity
-from ....language.values.core import State
-from ....traces.claims.lifted import LiftedTrace
-from ....traces.claims.verification import variables_read, verify_claim
-from ....traces.formatting import step_text
-from ....traces.partial_states import IGNORE
-from ....traces.trace import Outcome, Trace, TraceMeta
+from quorate.harness.lockstep.coverage import hidden_parts
+from quorate.harness.replay import ReplayResult, replay
+from quorate.language.ir.walk import state_read
+from quorate.language.retries import with_capacity
+from quorate.language.values.core import State
+from quorate.traces.claims.lifted import LiftedTrace
+from quorate.traces.claims.verification import variables_read, verify_claim
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import IGNORE
+from quorate.traces.trace import Outcome, Trace, TraceMeta
+
 from ...errors import InternalDisagreement
 from .chain import RefinementChain
 from .search import AbstractStateTargets, LiftedRun, LiftingSearch

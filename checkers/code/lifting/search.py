@@ -6,9 +6,9 @@ from collections import Counter, deque
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 
-from ....language.semantics import Semantics
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
 
 _Place = tuple[State, int | None]
 """A state with the index of its stage; None on a detour."""

@@ -11,13 +11,14 @@ from typing import Protocol
 
 import numpy as np
 
-from ....harness.adapter import Adapter
-from ....harness.coroutines import strict_awaiting
-from ....harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
-from ....harness.replay import follow
-from ....language.instance import Instance
-from ....language.ir.nodes import SourceSpan
-from ....traces.trace import Outcome, Setting, Trace, stored
+from quorate.harness.adapter import Adapter
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
+from quorate.harness.replay import follow
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SourceSpan
+from quorate.traces.trace import Outcome, Setting, Trace, stored
+
 from ...specs.explorer.queries.graph import graph_of
 from ..conformance.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from ..conformance.graph import SpecGraph

@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from itertools import islice
 from types import CodeType
 
-from ....language.base.diagnostics import read_source
-from ....language.syntax.source import SourceFile
-from ....support.files import lines_of
+from quorate.language.base.diagnostics import read_source
+from quorate.language.syntax.source import SourceFile
+from quorate.support.files import lines_of
+
 from ...specs.mutation.sites import MutationSite, place_of
 
 _OTHER: dict[type[ast.cmpop], type[ast.cmpop]] = {

@@ -13,7 +13,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from types import CodeType
 
-from ....support import programs
+from quorate.support import programs
+
 from . import import_hook
 
 TESTS = "tests in "

@@ -20,8 +20,9 @@ from tempfile import TemporaryDirectory
 from types import CodeType, FrameType
 from typing import Any
 
-from ....support.limits import Limit
-from ....support.processes import ProcessDied, ProcessPool, shared
+from quorate.support.limits import Limit
+from quorate.support.processes import ProcessDied, ProcessPool, shared
+
 from ...specs.mutation.judging import MutantVerdict
 from ..modules import OURS, has_flaws, implementation_modules, imported_by, is_code
 from .checks import MutantCheck, select, turns

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from ....harness.nodes.schedule import NodeSchedule
-from ....support.limits import NO_DEADLINE, Deadline
-from ....traces.trace import Trace
+from quorate.harness.nodes.schedule import NodeSchedule
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.traces.trace import Trace
+
 from .repeating import repeated
 from .results import NodeResult
 from .search import Guide, NodeSearch

@@ -6,15 +6,16 @@ from collections.abc import Iterable, Mapping
 from random import Random
 from typing import Any, NamedTuple
 
-from ....harness.nodes.events import READ, ClientAnswer, EventKind, RecordedEvent, Request
-from ....harness.nodes.options import NodeOptions
-from ....harness.nodes.run import NodeRun, reading
-from ....harness.nodes.schedule import NodeStep
-from ....language.base.kinds import Kind
-from ....language.semantics import ObservableSemantics
-from ....language.values.core import Node, Value
-from ....support.errors import UsageError
-from ....support.suggestions import unknown
+from quorate.harness.nodes.events import READ, ClientAnswer, EventKind, RecordedEvent, Request
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.nodes.run import NodeRun, reading
+from quorate.harness.nodes.schedule import NodeStep
+from quorate.language.base.kinds import Kind
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import Node, Value
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
+
 from .claims import as_argument
 from .layout import ClusterLayout
 

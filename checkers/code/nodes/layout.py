@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ....harness.nodes.options import NodeOptions
-from ....language.base.kinds import Kind
-from ....language.semantics import ObservableSemantics
-from ....language.values.core import Node
-from ....language.values.labels import Trap
-from ....support.errors import UsageError
-from ....support.suggestions import unknown
+from quorate.harness.nodes.options import NodeOptions
+from quorate.language.base.kinds import Kind
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import Node
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
 
 
 class ClusterLayout:

@@ -11,9 +11,9 @@ from collections.abc import Hashable, Mapping, Sequence
 from enum import Enum
 from random import Random
 
-from ....harness.nodes.schedule import NodeSchedule, NodeStep
-from ....language.values.core import Value
-from ....traces.partial_states import Named
+from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.language.values.core import Value
+from quorate.traces.partial_states import Named
 
 _LONGEST_PATH = 400  # steps; a longer one costs more than a new run
 _CANDIDATES = 8

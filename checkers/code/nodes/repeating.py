@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ....harness.nodes.events import EventKind, RecordedEvent
-from ....harness.nodes.run import NodeRun
-from ....harness.nodes.schedule import NodeSchedule, NodeStep
-from ....harness.simulation.session import LINEARIZABLE
-from ....support.limits import Deadline, Limit, LimitReached
-from ....support.shrinking import shrink
-from ....traces.partial_states import Named
+from quorate.harness.nodes.events import EventKind, RecordedEvent
+from quorate.harness.nodes.run import NodeRun
+from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.harness.simulation.session import LINEARIZABLE
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.shrinking import shrink
+from quorate.traces.partial_states import Named
+
 from .results import NodeFailure, NodeResult
 from .tester import NodeTester, Violation
 

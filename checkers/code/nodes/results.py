@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ....harness.nodes.events import RecordedEvent
-from ....harness.nodes.schedule import NodeSchedule
-from ....traces.partial_states import Named
+from quorate.harness.nodes.events import RecordedEvent
+from quorate.harness.nodes.schedule import NodeSchedule
+from quorate.traces.partial_states import Named
 
 
 class FailureKind(Enum):

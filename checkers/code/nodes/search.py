@@ -8,15 +8,16 @@ from contextlib import contextmanager
 from dataclasses import replace
 from random import Random
 
-from ....harness.nodes.events import EventKind, RecordedEvent
-from ....harness.nodes.run import NodeRun
-from ....harness.nodes.schedule import NodeSchedule
-from ....harness.nodes.simulator import FaultMix, NodeSimulator
-from ....harness.simulation.session import LINEARIZABLE, SETTLES
-from ....support.errors import UsageError
-from ....support.limits import Deadline, Limit
-from ....support.memory import collecting_seldom
-from ....traces.trace import Trace
+from quorate.harness.nodes.events import EventKind, RecordedEvent
+from quorate.harness.nodes.run import NodeRun
+from quorate.harness.nodes.schedule import NodeSchedule
+from quorate.harness.nodes.simulator import FaultMix, NodeSimulator
+from quorate.harness.simulation.session import LINEARIZABLE, SETTLES
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, Limit
+from quorate.support.memory import collecting_seldom
+from quorate.traces.trace import Trace
+
 from .novelty import RareStates, abstract_state
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace

@@ -13,14 +13,15 @@ from itertools import islice, takewhile
 from random import Random
 from typing import NamedTuple
 
-from ....harness.guarantees import NetworkGuarantee
-from ....harness.nodes.events import EventKind
-from ....harness.nodes.run import Envelope, NodeRun, delivery, reading
-from ....harness.nodes.schedule import NodeStep
-from ....harness.nodes.timing import undisturbed_steps
-from ....harness.simulation.steps import CrashPoint
-from ....language.base.kinds import Kind
-from ....traces.formatting import show_briefly
+from quorate.harness.guarantees import NetworkGuarantee
+from quorate.harness.nodes.events import EventKind
+from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
+from quorate.harness.nodes.schedule import NodeStep
+from quorate.harness.nodes.timing import undisturbed_steps
+from quorate.harness.simulation.steps import CrashPoint
+from quorate.language.base.kinds import Kind
+from quorate.traces.formatting import show_briefly
+
 from .tester import NodeTester
 from .waypoints import Likeness, Waypoint, reordered
 

@@ -10,18 +10,19 @@ from functools import cached_property
 from random import Random
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from ....harness.nodes.events import READ, ClusterSetup, NodeSystem, RecordedEvent
-from ....harness.nodes.options import NodeOptions
-from ....harness.nodes.run import NodeRun, Watch
-from ....harness.nodes.simulator import Environment, FaultMix, NodeSimulator
-from ....harness.nodes.timing import typical_timeout
-from ....harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
-from ....language.base.kinds import Kind
-from ....language.instance import Instance
-from ....language.observable import observable
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....traces.trace import stored
+from quorate.harness.nodes.events import READ, ClusterSetup, NodeSystem, RecordedEvent
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.nodes.run import NodeRun, Watch
+from quorate.harness.nodes.simulator import Environment, FaultMix, NodeSimulator
+from quorate.harness.nodes.timing import typical_timeout
+from quorate.harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
+from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.traces.trace import stored
+
 from .claims import ClaimMonitor
 from .clients import Workload
 from .layout import ClusterLayout

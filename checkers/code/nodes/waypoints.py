@@ -8,13 +8,14 @@ from enum import Enum
 from itertools import pairwise
 from random import Random
 
-from ....language.base.kinds import Kind
-from ....language.values.core import Node, Value
-from ....language.values.labels import Label
-from ....traces.display.events import events_of, message_of, sent_in
-from ....traces.formatting import is_record, record_fields
-from ....traces.partial_states import Named
-from ....traces.trace import Trace
+from quorate.language.base.kinds import Kind
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Label
+from quorate.traces.display.events import events_of, message_of, sent_in
+from quorate.traces.formatting import is_record, record_fields
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Trace
+
 from .layout import ClusterLayout
 
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import dropwhile, pairwise, product
 
-from ....harness.event_loop.servers.connections import Happening, LogEntry
+from quorate.harness.event_loop.servers.connections import Happening, LogEntry
+
 from .dependencies import RunDependencies, Weighted
 from .statements import Execution
 

@@ -15,29 +15,30 @@ from random import Random
 from types import CodeType
 from typing import TypeVar, cast
 
-from ....harness.adapter import AnyAdapter, Control, is_threaded
-from ....harness.event_loop.intercepting import intercepting
-from ....harness.event_loop.loop import SimulatedLoop
-from ....harness.event_loop.schedule import LOST_ANSWER
-from ....harness.event_loop.scheduler import DelayChooser
-from ....harness.event_loop.servers.connections import LogEntry
-from ....harness.lockstep.line_tracing import (
+from quorate.harness.adapter import AnyAdapter, Control, is_threaded
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import LOST_ANSWER
+from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.servers.connections import LogEntry
+from quorate.harness.lockstep.line_tracing import (
     ExecutedLine,
     LineEventKind,
     LineTrace,
     LineTracer,
     trace_code_lines,
 )
-from ....language.base.source_maps import original_line
-from ....language.instance import Instance
-from ....language.retries import AutoCapacityEvaluator
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap
-from ....support.files import from_here
-from ....support.limits import Deadline, LimitReached
-from ....support.omissions import CodeLine
-from ....support.processes import ProcessDied, ProcessPool
-from ....traces.trace import StepOverlap, Trace, stored
+from quorate.language.base.source_maps import original_line
+from quorate.language.instance import Instance
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.support.files import from_here
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import CodeLine
+from quorate.support.processes import ProcessDied, ProcessPool
+from quorate.traces.trace import StepOverlap, Trace, stored
+
 from ..conformance.overlap import tester_of
 from ..conformance.overlap.runner import lane_name
 from ..interleaving.result import SavedSchedule

@@ -8,10 +8,11 @@ from collections.abc import Iterator
 from functools import cached_property
 from types import CodeType, FunctionType, ModuleType
 
-from ....harness.event_loop.frames import is_own
-from ....harness.user_errors import uses_harness
-from ....language.base.sources import class_file, source_files
-from ....language.cpython.reachable_code import ReachableCode
+from quorate.harness.event_loop.frames import is_own
+from quorate.harness.user_errors import uses_harness
+from quorate.language.base.sources import class_file, source_files
+from quorate.language.cpython.reachable_code import ReachableCode
+
 from ..modules import implementation_modules
 
 

@@ -12,9 +12,10 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ....harness.lockstep.line_tracing import LineTrace, Mismatch, mismatches
-from ....language.ir.nodes import Kind
-from ....traces.partial_states import Named
+from quorate.harness.lockstep.line_tracing import LineTrace, Mismatch, mismatches
+from quorate.language.ir.nodes import Kind
+from quorate.traces.partial_states import Named
+
 from .dependencies import RunDependencies, Weighted
 from .statements import Execution, Statement
 

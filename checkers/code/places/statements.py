@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from functools import cache, cached_property, lru_cache
 from types import MappingProxyType
 
-from ....harness.lockstep.line_tracing import ExecutedLine, LineEventKind, Mismatch
-from ....language.base.diagnostics import read_source, syntax_tree
+from quorate.harness.lockstep.line_tracing import ExecutedLine, LineEventKind, Mismatch
+from quorate.language.base.diagnostics import read_source, syntax_tree
 
 _MUTATORS = {*dir(list), *dir(set), *dir(dict), *dir(deque), "put", "put_nowait", "write"}
 _MUTATORS -= {*dir(tuple), *dir(frozenset), *dir(MappingProxyType)}

@@ -15,11 +15,12 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType, ModuleType
 
-from ....harness.adapter import AnyAdapter, Control
-from ....language.base.diagnostics import read_source
-from ....language.cpython.reachable_code import nested
-from ....support.files import from_here
-from ....support.omissions import SourceLine
+from quorate.harness.adapter import AnyAdapter, Control
+from quorate.language.base.diagnostics import read_source
+from quorate.language.cpython.reachable_code import nested
+from quorate.support.files import from_here
+from quorate.support.omissions import SourceLine
+
 from .ownership import ImplementationCode
 
 _FLAGS = "the flags of the functions that ran"  # a constant, until the memory takes its place

@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ....harness.observed import ObservedEvent
-from ....language.instance import Instance
-from ....language.ir.nodes import Kind
-from ....language.ir.types import BagType, RecordType, SetType, UnionType
-from ....language.retries import growing
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Trap
-from ....traces.claims.disabled import false_guards
-from ....traces.differences import FieldDiff, state_differences
-from ....traces.partial_states import Named
+from quorate.harness.observed import ObservedEvent
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.ir.types import BagType, RecordType, SetType, UnionType
+from quorate.language.retries import growing
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.claims.disabled import false_guards
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.partial_states import Named
+
 from ...specs.confirmation import ReferenceRun
 
 MOST_RUNS = 8

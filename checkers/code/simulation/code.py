@@ -7,9 +7,9 @@ that the map has which it reads.
 
 from __future__ import annotations
 
-from ....language.evaluation.python import PythonWriter
-from ....language.ir import types
-from ....language.ir.nodes import (
+from quorate.language.evaluation.python import PythonWriter
+from quorate.language.ir import types
+from quorate.language.ir.nodes import (
     Apply,
     Binder,
     Comprehension,
@@ -21,11 +21,12 @@ from ....language.ir.nodes import (
     Stmt,
     Var,
 )
-from ....language.ir.walk import find, locals_read, types_of
-from ....language.values.core import Value
-from ....language.values.domains import values_of
-from ....language.values.universe import Universe
-from ....traces.claims.hidden_values import require_visible
+from quorate.language.ir.walk import find, locals_read, types_of
+from quorate.language.values.core import Value
+from quorate.language.values.domains import values_of
+from quorate.language.values.universe import Universe
+from quorate.traces.claims.hidden_values import require_visible
+
 from .sequences import CommonPrefixCache, UnchangedPrefixes, same
 
 

@@ -8,8 +8,8 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
-from ....language.evaluation.traps import has_assertions
-from ....language.ir.nodes import (
+from quorate.language.evaluation.traps import has_assertions
+from quorate.language.ir.nodes import (
     Apply,
     Binder,
     Comprehension,
@@ -21,9 +21,10 @@ from ....language.ir.nodes import (
     Property,
     Var,
 )
-from ....language.ir.types import NodeType
-from ....language.ir.walk import children, conjuncts, rewritten, state_read
-from ....language.values.universe import Universe
+from quorate.language.ir.types import NodeType
+from quorate.language.ir.walk import children, conjuncts, rewritten, state_read
+from quorate.language.values.universe import Universe
+
 from .code import PredicateSourceWriter
 from .monotonic import is_idle, is_symmetric, outlasts, sequences, stays_true
 from .simplifying import plain

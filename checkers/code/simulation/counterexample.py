@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, TrapKind
-from ....language.retries import with_capacity
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....support.shrinking import shrink
-from ....traces.trace import Trace
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, TrapKind
+from quorate.language.retries import with_capacity
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.shrinking import shrink
+from quorate.traces.trace import Trace
+
 from ...specs.confirmation import ReferenceRun, TraceConfirmer
 from ...specs.stateful.long_runs import ENGINE
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from enum import Enum
 
-from ....language.ir.nodes import Property, PropertyKind, SpecIR, TrapKind
-from ....language.ir.walk import state_read
-from ....language.values.labels import Trapped
-from ....language.values.universe import Universe
-from ....traces.claims.hidden_values import HiddenValueError
+from quorate.language.ir.nodes import Property, PropertyKind, SpecIR, TrapKind
+from quorate.language.ir.walk import state_read
+from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
+from quorate.traces.claims.hidden_values import HiddenValueError
+
 from .code import UntranslatableExpression
 from .conjuncts import IncrementalPredicate, Judging, State
 from .sequences import common

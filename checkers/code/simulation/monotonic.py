@@ -6,9 +6,19 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
-from ....language.ir.types import SeqType
-from ....language.ir.walk import find, parts_of, rewritten, state_read
+from quorate.language.ir.nodes import (
+    Apply,
+    Binder,
+    Comprehension,
+    Const,
+    Expr,
+    Fold,
+    Local,
+    Op,
+    Var,
+)
+from quorate.language.ir.types import SeqType
+from quorate.language.ir.walk import find, parts_of, rewritten, state_read
 
 
 def stays_true(expr: Expr, position: str) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....language.values.core import Value
+from quorate.language.values.core import Value
 
 
 def same(left: Sequence[Value], right: Sequence[Value], first: int, last: int) -> bool:

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....language.ir.nodes import Apply, Bind, Comprehension, Do, Expr, Local, Op
-from ....language.ir.walk import find, locals_bound, locals_read, mapped
+from quorate.language.ir.nodes import Apply, Bind, Comprehension, Do, Expr, Local, Op
+from quorate.language.ir.walk import find, locals_bound, locals_read, mapped
 
 
 def plain(expr: Expr) -> Expr:

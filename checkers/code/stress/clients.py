@@ -16,9 +16,10 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.lifeline import tied_forks
-from ....support.limits import Deadline
+from quorate.support.errors import UsageError
+from quorate.support.lifeline import tied_forks
+from quorate.support.limits import Deadline
+
 from .calls import Aborted, ClientCall, Refused, Workload, WrongAnswer
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined

@@ -13,10 +13,11 @@ from random import Random
 from shutil import chown
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.omissions import Omission
-from ....support.programs import scratch_folder
-from ....support.system import tcp_sockets, udp_sockets
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
+from quorate.support.programs import scratch_folder
+from quorate.support.system import tcp_sockets, udp_sockets
+
 from .calls import HOST, Endpoint
 from .links.network import UNKNOWN, FaultyNetwork
 from .links.proxies import FaultProxyNetwork, free_port

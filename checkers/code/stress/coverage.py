@@ -6,8 +6,9 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
 from .clients import CallTally, ClientPool
 from .cluster import ProcessCluster, TcpCluster
 from .links.network import UNKNOWN

@@ -10,10 +10,11 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 
-from ....support.limits import Deadline
-from ....support.memory import free_memory, size
-from ....support.omissions import Omission, OmissionKind
-from ....support.results import Status, StrVerdictEnum
+from quorate.support.limits import Deadline
+from quorate.support.memory import free_memory, size
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.results import Status, StrVerdictEnum
+
 from ..histories.limits import USUAL_MEMORY
 from .cluster import ProcessCluster
 from .target import EventLogSettings

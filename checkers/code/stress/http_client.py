@@ -13,7 +13,8 @@ from itertools import count
 from typing import Any
 from urllib.parse import quote, urlsplit
 
-from ....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .calls import ClientCall, Endpoint, Refused
 from .loopback import require_host
 from .templates import FIELD

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
 
 _HOSTS = re.compile(
     r"""(?<!file)(?<!unix)(?<!sqlite)://(?:[^/@\s]*@)?([\w.-]+)(?![\w.{-]) # of a URL

@@ -17,8 +17,9 @@ from itertools import count
 from pathlib import Path
 from typing import IO, Any
 
-from ....support.errors import UsageError
-from ....support.omissions import Omission
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
+
 from .calls import ClientCall, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .links.network import FaultyNetwork

@@ -10,7 +10,7 @@ from itertools import count
 from random import Random
 from typing import Any, NamedTuple
 
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
 
 Body = dict[str, Any]
 

@@ -7,8 +7,9 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from ....support.errors import UsageError
-from ....support.limits import Deadline
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+
 from .clients import ClientPool
 from .schedule import ScheduledFault
 from .steering import ProcessSteering

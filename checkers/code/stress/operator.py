@@ -18,7 +18,8 @@ from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
 
-from ....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .calls import HOST
 from .cluster import NodeProcess, TcpCluster
 from .processes import Stream

@@ -9,9 +9,10 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import IO
 
-from ....support import supervisor
-from ....support.programs import SupervisedProcess
-from ....support.system import open_sockets, resident_memory, tcp_sockets, udp_sockets
+from quorate.support import supervisor
+from quorate.support.programs import SupervisedProcess
+from quorate.support.system import open_sockets, resident_memory, tcp_sockets, udp_sockets
+
 from .schedule import CLIENTS
 
 Stream = IO[bytes] | int

@@ -13,12 +13,13 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
-from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
-from ....support.plurals import counted
-from ....support.results import Status, StrVerdictEnum
-from ....support.system import can_trace_processes
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import Status, StrVerdictEnum
+from quorate.support.system import can_trace_processes
+
 from ...result import Verdict
 from ..histories import HistoryResult
 from ..histories.check import judge_history, model_of

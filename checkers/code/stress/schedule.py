@@ -9,7 +9,7 @@ from itertools import count, cycle
 from random import Random
 from typing import ClassVar
 
-from ....harness.simulation import NO_FAULTS, Faults
+from quorate.harness.simulation import NO_FAULTS, Faults
 
 CLIENTS = "clients"
 """One end of the links between clients and nodes."""

@@ -11,10 +11,11 @@ from dataclasses import dataclass, replace
 from itertools import count, takewhile
 from pathlib import Path
 
-from ....support.errors import UsageError
-from ....support.limits import LimitReached
-from ....support.plurals import counted
-from ....support.shrinking import shrink
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.plurals import counted
+from quorate.support.shrinking import shrink
+
 from .coverage import expected_faults
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
 from .schedule import ScheduledFault, draw, draw_aimed, packed, with_guides

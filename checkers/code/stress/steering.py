@@ -12,8 +12,9 @@ from dataclasses import replace
 from itertools import permutations
 from random import Random
 
-from ....language.base.kinds import Kind
-from ....support.limits import Deadline
+from quorate.language.base.kinds import Kind
+from quorate.support.limits import Deadline
+
 from ..nodes.waypoints import Waypoint, hosts_in, reordered
 from .clients import ClientPool
 from .schedule import Link, ScheduledFault

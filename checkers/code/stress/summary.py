@@ -7,8 +7,9 @@ from dataclasses import asdict
 from statistics import median
 from typing import Any
 
-from ....support.omissions import sentences
-from ....support.plurals import counted
+from quorate.support.omissions import sentences
+from quorate.support.plurals import counted
+
 from ...result import Verdict
 from ..histories.history import Operation
 from ..histories.isolation.result import IsolationResult

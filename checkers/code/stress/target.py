@@ -10,10 +10,11 @@ from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
-from ....support import toml
-from ....support.errors import UsageError
-from ....support.suggestions import unknown
-from ....support.toml import TomlEntry, TomlTable
+from quorate.support import toml
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import unknown
+from quorate.support.toml import TomlEntry, TomlTable
+
 from ..histories.isolation.levels import level_named
 from ..nodes.waypoints import Waypoint
 from .calls import ClientCall, Endpoint, Workload

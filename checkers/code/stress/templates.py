@@ -9,7 +9,8 @@ from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 from pathlib import Path
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .calls import HOST
 
 FIELD = re.compile(r"(?<!\$)\{([a-z_]\w*(?:\.\w+)?)\}", re.IGNORECASE)

@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from random import Random
 
-from ....support.limits import Deadline
+from quorate.support.limits import Deadline
 
 SECTOR = 512
 _MOST = 1 << 28

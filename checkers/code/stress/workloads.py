@@ -10,7 +10,8 @@ from itertools import accumulate, count
 from random import Random
 from typing import Any
 
-from ....support.plurals import counted
+from quorate.support.plurals import counted
+
 from ..histories.history import NEVER, Operation
 from ..histories.values import shown
 from .calls import Calls, ClientCall, Refused, Workload, WrongAnswer

@@ -6,15 +6,16 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from itertools import chain
 
-from ....language.instance import Instance
-from ....language.values.core import Node, Value
-from ....language.values.labels import Trap
-from ....language.values.tla import TlaSequence, TlaString, nodes_of
-from ....support.suggestions import suggestion
-from ....traces.display.glossary import RECEIVERS
-from ....traces.formatting import record_fields
-from ....traces.plain_values import as_mapping, plain
-from ....traces.trace import TraceError
+from quorate.language.instance import Instance
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Trap
+from quorate.language.values.tla import TlaSequence, TlaString, nodes_of
+from quorate.support.suggestions import suggestion
+from quorate.traces.display.glossary import RECEIVERS
+from quorate.traces.formatting import record_fields
+from quorate.traces.plain_values import as_mapping, plain
+from quorate.traces.trace import TraceError
+
 from .untyped import keys_named
 
 

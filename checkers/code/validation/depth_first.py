@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 
-from ....language.values.core import Node, State
+from quorate.language.values.core import Node, State
+
 from .log import LogEvent
 from .moves import LogStepper
 from .order import Cut

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from ....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
-from ....language.evaluation.python import PythonWriter
-from ....language.ir import types
-from ....language.ir.capacity import capacity_of
-from ....language.ir.nodes import Apply, Const, Expr, Op, TrapKind, Var
-from ....language.ir.signatures import max_size
-from ....language.ir.unions import family, is_variant
-from ....language.ir.walk import reads_names
-from ....language.values.labels import Trapped
-from ....language.values.universe import Universe
+from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
+from quorate.language.evaluation.python import PythonWriter
+from quorate.language.ir import types
+from quorate.language.ir.capacity import capacity_of
+from quorate.language.ir.nodes import Apply, Const, Expr, Op, TrapKind, Var
+from quorate.language.ir.signatures import max_size
+from quorate.language.ir.unions import family, is_variant
+from quorate.language.ir.walk import reads_names
+from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
+
 from . import persistent, runtime
 from .persistent import shared
 

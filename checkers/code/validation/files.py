@@ -13,8 +13,8 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO, cast
 
-from ....support.errors import UsageError
-from ....support.files import bounded_lines, decoded
+from quorate.support.errors import UsageError
+from quorate.support.files import bounded_lines, decoded
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer

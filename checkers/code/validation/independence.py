@@ -12,11 +12,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ....language.ir import nodes
-from ....language.ir.types import RecordType
-from ....language.ir.walk import children, parts_of
-from ....language.values.tuples import field_value
-from ....language.values.universe import Universe
+from quorate.language.ir import nodes
+from quorate.language.ir.types import RecordType
+from quorate.language.ir.walk import children, parts_of
+from quorate.language.values.tuples import field_value
+from quorate.language.values.universe import Universe
+
 from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, FieldsPattern, Pattern

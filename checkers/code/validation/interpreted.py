@@ -6,14 +6,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 
-from ....language.base.kinds import TrapKind
-from ....language.instance import Instance
-from ....language.observable import observable
-from ....language.outline import semantics_of
-from ....language.semantics import ObservableSemantics
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Transition, Trap
-from ....support.errors import UsageError
+from quorate.language.base.kinds import TrapKind
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.language.outline import semantics_of
+from quorate.language.semantics import ObservableSemantics
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.support.errors import UsageError
+
 from .log import CandidateAction, LogEvent
 from .order import Cut
 from .renaming import NodeSymmetry

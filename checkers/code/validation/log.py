@@ -22,11 +22,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ....harness.log_map import Line, LogMap, Numbered
-from ....language.declare.flaws import with_flaws
-from ....language.instance import Instance
-from ....language.ir.nodes import Action, Kind
-from ....language.ir.types import (
+from quorate.harness.log_map import Line, LogMap, Numbered
+from quorate.language.declare.flaws import with_flaws
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Kind
+from quorate.language.ir.types import (
     DictType,
     MapType,
     NodeType,
@@ -35,14 +35,15 @@ from ....language.ir.types import (
     Type,
     UnionType,
 )
-from ....language.retries import with_capacity
-from ....language.values.core import Value
-from ....language.values.frozen_dicts import FrozenDict
-from ....support.errors import UsageError
-from ....support.memory import free_memory, without_collector
-from ....support.suggestions import suggestion
-from ....traces.itf.values import fail
-from ....traces.trace import Setting, TraceError
+from quorate.language.retries import with_capacity
+from quorate.language.values.core import Value
+from quorate.language.values.frozen_dicts import FrozenDict
+from quorate.support.errors import UsageError
+from quorate.support.memory import free_memory, without_collector
+from quorate.support.suggestions import suggestion
+from quorate.traces.itf.values import fail
+from quorate.traces.trace import Setting, TraceError
+
 from .actors import Actor, NodeDomains
 from .patterns import (
     ExactPattern,

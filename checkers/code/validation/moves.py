@@ -6,14 +6,15 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 
-from ....language.evaluation.expressions import EvaluationFrame
-from ....language.ir.capacity import is_open
-from ....language.ir.nodes import TrapKind
-from ....language.ir.types import cardinality
-from ....language.values.core import FrozenBag, State, Value
-from ....language.values.labels import Label, Trap
-from ....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
-from ....support.plurals import counted
+from quorate.language.evaluation.expressions import EvaluationFrame
+from quorate.language.ir.capacity import is_open
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.ir.types import cardinality
+from quorate.language.values.core import FrozenBag, State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
+from quorate.support.plurals import counted
+
 from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, Pattern, SubsetPattern

@@ -12,7 +12,8 @@ from enum import Enum
 from heapq import heappop, heappush
 from itertools import accumulate, pairwise
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .log import LogEvent
 
 Cut = tuple[int, ...]

@@ -29,18 +29,19 @@ from enum import Flag
 from functools import reduce
 from operator import or_
 
-from ....language.ir import types
-from ....language.ir.capacity import admits
-from ....language.ir.dicts import is_ordered
-from ....language.ir.unions import INFINITY, content, family, is_variant
-from ....language.schema.recursive_records import require_capacity
-from ....language.values.core import FrozenBag, FrozenMap, Text, Value
-from ....language.values.enums import members_of
-from ....language.values.frozen_dicts import CLASSES
-from ....language.values.tuples import field_value
-from ....language.values.universe import Universe
-from ....traces.itf.values import Json, fail, integer, pairs, scalar, without_payload
-from ....traces.trace import TraceError
+from quorate.language.ir import types
+from quorate.language.ir.capacity import admits
+from quorate.language.ir.dicts import is_ordered
+from quorate.language.ir.unions import INFINITY, content, family, is_variant
+from quorate.language.schema.recursive_records import require_capacity
+from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
+from quorate.language.values.enums import members_of
+from quorate.language.values.frozen_dicts import CLASSES
+from quorate.language.values.tuples import field_value
+from quorate.language.values.universe import Universe
+from quorate.traces.itf.values import Json, fail, integer, pairs, scalar, without_payload
+from quorate.traces.trace import TraceError
+
 from .persistent import LargeBag, record, settled
 from .untyped import JsonPattern
 

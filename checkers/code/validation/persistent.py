@@ -17,11 +17,11 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
-from ....language.values.boxes import BoxedCollection
-from ....language.values.core import FrozenBag, FrozenMap, Node, Value
-from ....language.values.frozen_dicts import FrozenDict
-from ....language.values.mutable_records import FrozenEntries
-from ....language.values.tuples import assembled, field_names, is_row
+from quorate.language.values.boxes import BoxedCollection
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Value
+from quorate.language.values.frozen_dicts import FrozenDict
+from quorate.language.values.mutable_records import FrozenEntries
+from quorate.language.values.tuples import assembled, field_names, is_row
 
 MANY = 64
 """More elements than this are shared."""

@@ -7,13 +7,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Trap
-from ....support.plurals import counted
-from ....support.suggestions import brief, suggestion
-from ....traces.claims.disabled import FalseGuard, false_guards
-from ....traces.differences import differences
-from ....traces.formatting import show, show_briefly, step_text
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap
+from quorate.support.plurals import counted
+from quorate.support.suggestions import brief, suggestion
+from quorate.traces.claims.disabled import FalseGuard, false_guards
+from quorate.traces.differences import differences
+from quorate.traces.formatting import show, show_briefly, step_text
+
 from .log import CandidateAction, LogEvent, LoggedValue
 from .patterns import (
     ExactPattern,

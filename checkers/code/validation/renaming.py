@@ -12,10 +12,11 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
-from ....language.ir.nodes import SpecIR
-from ....language.symmetry.order_dependence import dependences, symmetric_sorts
-from ....language.values.core import FrozenBag, FrozenMap, Node, State, Value
-from ....language.values.universe import Universe
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.symmetry.order_dependence import dependences, symmetric_sorts
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, State, Value
+from quorate.language.values.universe import Universe
+
 from .persistent import LargeBag, LargeMap, LargeSet, LongSeq
 
 Blocks = frozenset[frozenset[Node]]

@@ -6,16 +6,17 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import NoReturn
 
-from ....language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
-from ....language.evaluation.traps import trap_at
-from ....language.evaluation.updates import ChangeRefusedError, apply_change
-from ....language.ir.capacity import exceeds
-from ....language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
-from ....language.ir.types import BagType, SeqType, SetType, Type
-from ....language.values.core import FrozenBag, FrozenMap, Value, order_key
-from ....language.values.domains import values_of
-from ....language.values.labels import Trapped
-from ....language.values.universe import Universe
+from quorate.language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
+from quorate.language.evaluation.traps import trap_at
+from quorate.language.evaluation.updates import ChangeRefusedError, apply_change
+from quorate.language.ir.capacity import exceeds
+from quorate.language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
+from quorate.language.ir.types import BagType, SeqType, SetType, Type
+from quorate.language.values.core import FrozenBag, FrozenMap, Value, order_key
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
+
 from .persistent import LargeBag, LargeSet, LongSeq, plain, record, settled, shared
 
 _EMPTY: dict[type, Value] = {SetType: frozenset(), SeqType: (), BagType: FrozenBag()}

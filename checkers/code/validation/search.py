@@ -14,10 +14,11 @@ import math
 from collections.abc import Iterable
 from functools import cached_property
 
-from ....language.values.core import State
-from ....support.limits import Limit, LimitReached
-from ....support.memory import without_collector
-from ....support.plurals import counted
+from quorate.language.values.core import State
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.memory import without_collector
+from quorate.support.plurals import counted
+
 from .depth_first import DepthFirstLogSearch
 from .independence import EventIndependence
 from .log import LogEvent

@@ -10,14 +10,25 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import replace
 from functools import cached_property, partial
 
-from ....language.base.kinds import TrapKind
-from ....language.evaluation.evaluator import IREvaluator
-from ....language.evaluation.traps import is_limit
-from ....language.ir.nodes import Action, Assign, Change, Choose, Key, Mutate, Require, SpecIR, Stmt
-from ....language.ir.walk import rewritten
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Transition, Trap, Trapped
-from ....language.values.universe import Universe
+from quorate.language.base.kinds import TrapKind
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.evaluation.traps import is_limit
+from quorate.language.ir.nodes import (
+    Action,
+    Assign,
+    Change,
+    Choose,
+    Key,
+    Mutate,
+    Require,
+    SpecIR,
+    Stmt,
+)
+from quorate.language.ir.walk import rewritten
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
+from quorate.language.values.universe import Universe
+
 from .expressions import ExpressionSourceWriter
 from .persistent import plain, shared
 

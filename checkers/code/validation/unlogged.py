@@ -11,11 +11,12 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ....language.ir import nodes
-from ....language.ir.capacity import capacity_of
-from ....language.ir.signatures import max_size
-from ....language.ir.types import BagType, SeqType, SetType, cardinality
-from ....language.ir.walk import locals_bound, parts_of, state_read, statements_of
+from quorate.language.ir import nodes
+from quorate.language.ir.capacity import capacity_of
+from quorate.language.ir.signatures import max_size
+from quorate.language.ir.types import BagType, SeqType, SetType, cardinality
+from quorate.language.ir.walk import locals_bound, parts_of, state_read, statements_of
+
 from .log import LogEvent
 from .patterns import SubsetPattern
 

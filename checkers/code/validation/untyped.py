@@ -9,13 +9,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ....language.values.core import FrozenBag, Node, Value
-from ....language.values.enums import name_of
-from ....language.values.frozen_dicts import FrozenDict
-from ....language.values.tla import TlaSequence, TlaValue, tla_function
-from ....traces.formatting import is_record, record_fields, record_name
-from ....traces.itf.values import Json
-from ....traces.plain_values import (
+from quorate.language.values.core import FrozenBag, Node, Value
+from quorate.language.values.enums import name_of
+from quorate.language.values.frozen_dicts import FrozenDict
+from quorate.language.values.tla import TlaSequence, TlaValue, tla_function
+from quorate.traces.formatting import is_record, record_fields, record_name
+from quorate.traces.itf.values import Json
+from quorate.traces.plain_values import (
     as_mapping,
     cover_each_other,
     elements_of,

@@ -7,20 +7,21 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 
-from ....harness.log_map import LogMap
-from ....language.declare.processes import expansion_of
-from ....language.instance import Instance
-from ....language.ir.capacity import is_open
-from ....language.ir.nodes import Action
-from ....language.ir.types import cardinality
-from ....language.retries import growing as with_more_capacity
-from ....language.values.core import State
-from ....language.values.domains import values_of
-from ....language.values.universe import Universe
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
-from ....support.omissions import Omission, OmissionKind, as_limits
-from ....support.results import Status, VerdictEnum
+from quorate.harness.log_map import LogMap
+from quorate.language.declare.processes import expansion_of
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import is_open
+from quorate.language.ir.nodes import Action
+from quorate.language.ir.types import cardinality
+from quorate.language.retries import growing as with_more_capacity
+from quorate.language.values.core import State
+from quorate.language.values.domains import values_of
+from quorate.language.values.universe import Universe
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.results import Status, VerdictEnum
+
 from ...specs.assertions import require_start
 from .interpreted import InterpretedActions, InterpretedSearch
 from .log import UNLOGGED, CandidateAction, LogEvent, is_declared

@@ -7,14 +7,15 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from itertools import accumulate
 
-from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
-from ....language.machine import Machine, PropertyRule
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached, interrupting_after
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
-from ....support.system import peak_memory
-from ....traces.trace import Trace, TraceMeta, TrapStep
+from quorate.language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
+from quorate.language.machine import Machine, PropertyRule
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached, interrupting_after
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+from quorate.traces.trace import Trace, TraceMeta, TrapStep
+
 from ...growing_parts import GrowingPart
 from ...result import (
     CONSTRAINED,

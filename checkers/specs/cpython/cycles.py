@@ -9,9 +9,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
-from ....language.base.kinds import Kind, PropertyKind
-from ....language.machine import MachineState, Predicate, PropertyRule
-from ....language.values.labels import Label, Trap, Trapped
+from quorate.language.base.kinds import Kind, PropertyKind
+from quorate.language.machine import MachineState, Predicate, PropertyRule
+from quorate.language.values.labels import Label, Trap, Trapped
+
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from .search import CPythonStateSearch, EvidenceRun, PathToState
 from .step_fairness import FairnessFailure, Obligation

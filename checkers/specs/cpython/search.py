@@ -7,8 +7,8 @@ from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ....language.base.kinds import PropertyKind
-from ....language.machine import (
+from quorate.language.base.kinds import PropertyKind
+from quorate.language.machine import (
     Image,
     Machine,
     MachineState,
@@ -19,11 +19,12 @@ from ....language.machine import (
     PrunedStep,
     Reduction,
 )
-from ....language.values.labels import Label, Trap, Trapped
-from ....support.limits import Deadline, Limit, LimitReached
-from ....support.memory import free_memory
-from ....support.plurals import counted
-from ....support.system import peak_memory
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.memory import free_memory
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+
 from ...result import INTERRUPTED
 from .step_fairness import StepFairness
 

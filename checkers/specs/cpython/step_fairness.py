@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Sequence
 from functools import cache
 
-from ....language.machine import FairnessRule, Machine, MachineState
-from ....language.values.labels import Trap, Trapped
+from quorate.language.machine import FairnessRule, Machine, MachineState
+from quorate.language.values.labels import Trap, Trapped
 
 Obligation = tuple[FairnessRule, Hashable]
 """One formula of weak or strong fairness."""

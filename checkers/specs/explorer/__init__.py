@@ -14,7 +14,8 @@ from ..second_opinion.entry_points import engine_alone, entry_point
 if TYPE_CHECKING:
     from os import PathLike
 
-    from ....language.instance import Instance
+    from quorate.language.instance import Instance
+
     from ...result import CheckResult
     from .bfs.search import SearchProgress
 

@@ -7,12 +7,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
-from ....language.instance import Instance
-from ....language.ir.bounds import without_bounds
-from ....language.ir.capacity import OutOfCapacity
-from ....language.ir.nodes import PropertyKind
-from ....support.errors import UsageError
-from ....support.limits import Deadline
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import without_bounds
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.ir.nodes import PropertyKind
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+
 from ...result import CheckResult, ShortestRun
 from .bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, SearchProgress
 from .compiled import CompiledCheck, TooNarrow

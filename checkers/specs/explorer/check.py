@@ -7,12 +7,13 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from functools import partial
 
-from ....language.base.diagnostics import Code, SpecErrors
-from ....language.instance import Instance
-from ....language.ir.bounds import bounds
-from ....language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
-from ....language.retries import is_under_way
-from ....support.limits import Deadline
+from quorate.language.base.diagnostics import Code, SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
+from quorate.language.retries import is_under_way
+from quorate.support.limits import Deadline
+
 from ...result import CheckResult
 from ..capacity import retries_with_capacity
 from .attempt import ExplorationAttempt, ExplorerOptions, goals_of

@@ -8,10 +8,11 @@ import logging
 from collections.abc import Mapping
 from typing import Any
 
-from ....language.instance import Instance
-from ....language.ir.text.printer import print_ir
-from ....support.errors import UsageError
-from ....traces.trace import stored
+from quorate.language.instance import Instance
+from quorate.language.ir.text.printer import print_ir
+from quorate.support.errors import UsageError
+from quorate.traces.trace import stored
+
 from ...errors import CheckpointOfOtherCode
 from .compiled import CompiledCheck, names_of, restricted_to
 from .narrowing.remembering import stored_room, take_room

@@ -6,13 +6,14 @@ import ctypes
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, PropertyKind, Refinement, SpecIR
-from ....language.ir.walk import state_read
-from ....language.values.core import State
-from ....language.values.domains import is_value
-from ....support.errors import UsageError
+from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind, Refinement, SpecIR
+from quorate.language.ir.walk import state_read
+from quorate.language.values.core import State
+from quorate.language.values.domains import is_value
+from quorate.support.errors import UsageError
+
 from .bfs.search import SearchHit
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly

@@ -11,12 +11,13 @@ from dataclasses import replace
 from itertools import takewhile
 from operator import eq, itemgetter
 
-from ....language.evaluation.evaluator import IREvaluator
-from ....language.ir.nodes import Property
-from ....language.progress import assumed_fairness, obligations_met
-from ....language.values.core import State
-from ....language.values.labels import Trap
-from ....traces.trace import Trace
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.ir.nodes import Property
+from quorate.language.progress import assumed_fairness, obligations_met
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.traces.trace import Trace
+
 from ...result import MAY_LIE_BEYOND, Violation
 from ..confirmation import Matches, ReferenceRun, TraceConfirmer
 from .bfs.search import initial_states

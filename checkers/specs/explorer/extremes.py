@@ -9,9 +9,9 @@ from collections.abc import Iterable, Sequence
 from functools import partial
 from itertools import accumulate
 
-from ....language.ir.capacity import has_built_strings, is_open
-from ....language.ir.nodes import SpecIR
-from ....language.ir.types import (
+from quorate.language.ir.capacity import has_built_strings, is_open
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.types import (
     BagType,
     DictType,
     MapType,
@@ -22,8 +22,9 @@ from ....language.ir.types import (
     Type,
     UnionType,
 )
-from ....language.schema.bound_proposals import ObservedValueRanges
-from ....language.values.core import State
+from quorate.language.schema.bound_proposals import ObservedValueRanges
+from quorate.language.values.core import State
+
 from ...growing_parts import GrowingPart, ValuePath
 from ..growth import NONE, VALUES, admitting, growing_parts, is_deep_enough
 from .bfs.paths import path_to

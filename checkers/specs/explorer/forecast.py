@@ -12,8 +12,9 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from ....language.instance import Instance
-from ....language.symmetry.order_dependence import symmetric_sorts
+from quorate.language.instance import Instance
+from quorate.language.symmetry.order_dependence import symmetric_sorts
+
 from ...errors import AsymmetricSpec
 from .compiled import restricted_to
 from .symmetry_reduction import SymmetryReduction

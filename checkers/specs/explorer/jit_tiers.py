@@ -15,7 +15,8 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
-from ....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .compiled import CompiledCheck
 from .jit.background import Build, has_spare_core, postpone
 from .jit.codegen import FAST, MEDIUM, QUICK

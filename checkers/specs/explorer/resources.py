@@ -7,8 +7,9 @@ from dataclasses import dataclass, replace
 from os import PathLike
 from pathlib import Path
 
-from ....language.instance import Instance
-from ....support.errors import UsageError
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+
 from .attempt import ExplorerOptions
 from .checkpoint_identity import saved_widths
 from .store.checkpoint import Checkpoint
@@ -41,7 +42,8 @@ class CheckpointClusterOptions:
                 actors = self._as_saved(checkpoint)
         if self.cluster is None:
             return options
-        from ....support.ray.connection import connect
+        from quorate.support.ray.connection import connect
+
         from .distributed.actors import RayShardHosts
 
         cluster = stack.enter_context(connect(self.cluster))

@@ -15,7 +15,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import accumulate
 
-from ....language.values.labels import Trap
+from quorate.language.values.labels import Trap
+
 from ...errors import InternalDisagreement
 from .bfs.search import TRAPS, BreadthFirstSearch
 from .compiled import CompiledCheck, TooNarrow

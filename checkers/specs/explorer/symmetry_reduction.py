@@ -19,9 +19,9 @@ from dataclasses import dataclass, replace
 from enum import IntEnum
 from typing import Any, TypeVar, cast
 
-from ....language.base.diagnostics import Code, Diagnostic
-from ....language.ir.analysis.order_conditions import CommuteCondition
-from ....language.ir.nodes import (
+from quorate.language.base.diagnostics import Code, Diagnostic
+from quorate.language.ir.analysis.order_conditions import CommuteCondition
+from quorate.language.ir.nodes import (
     Apply,
     Bind,
     Binder,
@@ -36,16 +36,17 @@ from ....language.ir.nodes import (
     Op,
     SpecIR,
 )
-from ....language.ir.types import BOOL, IntType
-from ....language.ir.walk import locals_bound, mapped, rewritten, with_sorts
-from ....language.symmetry.errors import asymmetry_error
-from ....language.symmetry.order_dependence import (
+from quorate.language.ir.types import BOOL, IntType
+from quorate.language.ir.walk import locals_bound, mapped, rewritten, with_sorts
+from quorate.language.symmetry.errors import asymmetry_error
+from quorate.language.symmetry.order_dependence import (
     SpecUnit,
     SymmetryBreak,
     dependences,
     symmetric_sorts,
 )
-from ....language.values.labels import Trap
+from quorate.language.values.labels import Trap
+
 from ...errors import AsymmetricSpec
 from ...result import SymmetryObstacle
 from .lowering.claims import needs_whole_graph, roles

@@ -7,9 +7,10 @@ import random
 from collections.abc import Iterator, Sequence
 from itertools import accumulate, takewhile
 
-from ....language.ir.capacity import OutOfCapacity, StringFact
-from ....language.values.core import State
-from ....language.values.labels import Trap
+from quorate.language.ir.capacity import OutOfCapacity, StringFact
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+
 from .bfs.search import BreadthFirstSearch, HitKind, SearchHit, initial_states
 from .compiled import CompiledCheck
 from .jit.functions import SpecEntryPoints

@@ -7,9 +7,10 @@ from functools import cached_property
 
 import numpy as np
 
-from ....language.ir.nodes import SpecIR
-from ....support.errors import FileError, UsageError
-from ....support.omissions import OmissionKind
+from quorate.language.ir.nodes import SpecIR
+from quorate.support.errors import FileError, UsageError
+from quorate.support.omissions import OmissionKind
+
 from . import boundaries
 from .chain import MarkovChain
 from .figures import PERCENTILES, InexactReason, MarkovQuery, MarkovResult, MetricValue

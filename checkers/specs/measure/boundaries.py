@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from ....language.ir.bounds import bounds_of
-from ....language.ir.nodes import Action, Apply, Op, Require, SpecIR
-from ....language.ir.walk import find, state_read, state_written
-from ....support.errors import FileError
-from ....support.omissions import Omission, OmissionKind
+from quorate.language.ir.bounds import bounds_of
+from quorate.language.ir.nodes import Action, Apply, Op, Require, SpecIR
+from quorate.language.ir.walk import find, state_read, state_written
+from quorate.support.errors import FileError
+from quorate.support.omissions import Omission, OmissionKind
+
 from .budgets import behaviours, spent_faults, steps_of
 from .chain import MarkovChain
 from .quantities import state_text

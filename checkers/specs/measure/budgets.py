@@ -11,7 +11,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from ....language.ir.nodes import Kind, SpecIR
+from quorate.language.ir.nodes import Kind, SpecIR
+
 from .chain import MarkovChain
 from .solving import clock
 from .solving.elimination import Flags, Ints, sum_at

@@ -6,8 +6,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from ....support.errors import FileError
-from ....support.limits import Limit, LimitReached
+from quorate.support.errors import FileError
+from quorate.support.limits import Limit, LimitReached
+
 from ..explorer.bfs.expansion import Rows
 from .rates import INSTANT, RACE, START
 from .solving import clock

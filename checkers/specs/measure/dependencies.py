@@ -15,9 +15,10 @@ from functools import cache
 
 import networkx
 
-from ....support.limits import Limit, LimitReached
-from ....support.suggestions import unknown
-from ....support.toml import TomlEntry
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.suggestions import unknown
+from quorate.support.toml import TomlEntry
+
 from . import units
 from .figures import MetricValue
 

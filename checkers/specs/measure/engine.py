@@ -6,10 +6,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from ....language.instance import Instance
-from ....language.retries import with_capacity
-from ....support.limits import Limit
-from ....support.omissions import OmissionKind
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
+from quorate.support.limits import Limit
+from quorate.support.omissions import OmissionKind
+
 from .answers import computed
 from .chain import MarkovChain, chain_of
 from .figures import MarkovQuery, MarkovResult, property_of

@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from .answers import require_time_passes
 from .chain import MarkovChain
 from .figures import MarkovQuery

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
 
 CONFIDENCE = 0.99
 PERCENTILES = (50, 90, 99)

@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from .chain import MarkovChain
 from .solving.elimination import Flags, Ints
 from .solving.process import MarkovProcess

@@ -7,18 +7,19 @@ from collections.abc import Callable, Iterator, Mapping
 from numbers import Real
 from typing import Any
 
-from ....language.base.kinds import Kind
-from ....language.cpython.semantics import CPythonSemantics
-from ....language.instance import Instance
-from ....language.ir.capacity import parts
-from ....language.ir.nodes import Action, Apply, Change, Mutate, Op, Require
-from ....language.ir.types import BagType, SeqType
-from ....language.ir.walk import find, state_read, state_written
-from ....language.reference import ReferenceSemantics
-from ....language.values.core import FrozenBag, Node, State, Value
-from ....language.values.labels import Label, Trapped
-from ....support.errors import abridged
-from ....traces.formatting import is_record, record_fields, show
+from quorate.language.base.kinds import Kind
+from quorate.language.cpython.semantics import CPythonSemantics
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.nodes import Action, Apply, Change, Mutate, Op, Require
+from quorate.language.ir.types import BagType, SeqType
+from quorate.language.ir.walk import find, state_read, state_written
+from quorate.language.reference import ReferenceSemantics
+from quorate.language.values.core import FrozenBag, Node, State, Value
+from quorate.language.values.labels import Label, Trapped
+from quorate.support.errors import abridged
+from quorate.traces.formatting import is_record, record_fields, show
+
 from ...errors import FailingSpec
 
 _OF_MESSAGES = Kind.DELIVER, Kind.DROP, Kind.DUPLICATE

@@ -8,15 +8,16 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from ....language.base.kinds import Kind
-from ....language.ir.nodes import Action
-from ....language.values.core import Value
-from ....language.values.labels import Label
-from ....support.errors import UsageError, abridged
-from ....support.omissions import Omission, OmissionKind
-from ....support.suggestions import unknown
-from ....support.toml import TomlEntry
-from ....traces.formatting import is_record, record_fields, record_name
+from quorate.language.base.kinds import Kind
+from quorate.language.ir.nodes import Action
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError, abridged
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.suggestions import unknown
+from quorate.support.toml import TomlEntry
+from quorate.traces.formatting import is_record, record_fields, record_name
+
 from . import units
 
 INSTANT, NEVER = math.inf, 0.0

@@ -14,11 +14,12 @@ from typing import NamedTuple
 import numpy as np
 from scipy import special
 
-from ....language.ir.bounds import bounds_of
-from ....language.ir.nodes import SpecIR
-from ....support.errors import FileError
-from ....support.limits import Limit, LimitReached
-from ....support.omissions import OmissionKind
+from quorate.language.ir.bounds import bounds_of
+from quorate.language.ir.nodes import SpecIR
+from quorate.support.errors import FileError
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.omissions import OmissionKind
+
 from .boundaries import PERMANENT, START_UP, bound_text, has_budget
 from .chain import unweighed
 from .figures import (

@@ -14,13 +14,14 @@ from typing import Generic, NamedTuple, TypeVar
 
 import numpy as np
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Action, Require, SpecIR
-from ....language.ir.walk import has_choice, rewritten, with_sorts
-from ....language.outline import semantics_of
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....support.limits import Limit, LimitReached
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Require, SpecIR
+from quorate.language.ir.walk import has_choice, rewritten, with_sorts
+from quorate.language.outline import semantics_of
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.limits import Limit, LimitReached
+
 from ...errors import AsymmetricSpec, FailingSpec, InternalDisagreement, SpecProblem
 from ..explorer.bfs.expansion import Rows, StateExpander, states_found_by
 from ..explorer.bfs.search import SearchEnd

@@ -10,11 +10,12 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ....language.values.core import State, Value
-from ....language.values.labels import Label
-from ....support.errors import FileError
-from ....support.omissions import Omission, OmissionKind
-from ....support.suggestions import unknown
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label
+from quorate.support.errors import FileError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.suggestions import unknown
+
 from ..explorer.bfs.expansion import Rows
 from ..explorer.queries.graph import no_next_state
 from .quantities import state_text

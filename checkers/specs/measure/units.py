@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from ....support.errors import UsageError, abridged
+from quorate.support.errors import UsageError, abridged
 
 YEAR = 365.25 * 86400
 _SECONDS = {

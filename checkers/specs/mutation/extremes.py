@@ -13,14 +13,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from ....language.base.diagnostics import SpecErrors, read_source, syntax_tree
-from ....language.instance import Instance
-from ....language.ir.nodes import Apply, Op, Require, SourceSpan, SpecIR
-from ....language.ir.verifier import verify
-from ....language.ir.walk import children
-from ....language.syntax.source import SourceCache, SourceFile
-from ....language.syntax.templates import cloned, edited, located
-from ....support.files import lines_of
+from quorate.language.base.diagnostics import SpecErrors, read_source, syntax_tree
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Apply, Op, Require, SourceSpan, SpecIR
+from quorate.language.ir.verifier import verify
+from quorate.language.ir.walk import children
+from quorate.language.syntax.source import SourceCache, SourceFile
+from quorate.language.syntax.templates import cloned, edited, located
+from quorate.support.files import lines_of
 
 _OTHER = {"max": "min", "min": "max"}
 

@@ -8,13 +8,14 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from typing import NamedTuple
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....language.ir.analysis.guarded_parameters import to_try
-from ....support.errors import UsageError
-from ....support.limits import Limit
-from ....support.plurals import counted
-from ....support.processes import ProcessPool
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.analysis.guarded_parameters import to_try
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit
+from quorate.support.plurals import counted
+from quorate.support.processes import ProcessPool
+
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
 from ..explorer import explore_compiled

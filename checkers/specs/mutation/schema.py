@@ -10,13 +10,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ....language.ir.analysis.guarded_parameters import (
+from quorate.language.ir.analysis.guarded_parameters import (
     leading_guards,
     parameter_of,
     source_collection,
 )
-from ....language.ir.capacity import is_open
-from ....language.ir.nodes import (
+from quorate.language.ir.capacity import is_open
+from quorate.language.ir.nodes import (
     Action,
     Apply,
     Assign,
@@ -31,9 +31,10 @@ from ....language.ir.nodes import (
     Var,
     Variable,
 )
-from ....language.ir.types import BOOL, IntType, cardinality
-from ....language.ir.verifier import verify
-from ....language.ir.walk import conjuncts, find, mapped, parts_of
+from quorate.language.ir.types import BOOL, IntType, cardinality
+from quorate.language.ir.verifier import verify
+from quorate.language.ir.walk import conjuncts, find, mapped, parts_of
+
 from .specs import SpecMutation, mutations_at
 
 SELECTOR = "__mutant__"

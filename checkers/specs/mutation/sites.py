@@ -6,10 +6,10 @@ import ast
 import functools
 from dataclasses import dataclass
 
-from ....language.base.caches import depends_on_globals
-from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import SourceSpan
-from ....support.files import lines_of
+from quorate.language.base.caches import depends_on_globals
+from quorate.language.base.diagnostics import read_source
+from quorate.language.ir.nodes import SourceSpan
+from quorate.support.files import lines_of
 
 
 @dataclass(frozen=True)
@@ -28,7 +28,7 @@ class MutationSite:
 def place_of(span: SourceSpan) -> MutationSite:
     """Locate a span. The texts are empty if the source cannot be read."""
     if span.file.endswith(".tla"):
-        from ....language.tlaplus.inspection.texts import quoted
+        from quorate.language.tlaplus.inspection.texts import quoted
 
         return MutationSite(span.file, span.line, "", quoted(span), "")
     lines = _lines(span.file)

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from ....language.ir.nodes import (
+from quorate.language.ir.nodes import (
     Apply,
     Assign,
     Comprehension,
@@ -25,10 +25,10 @@ from ....language.ir.nodes import (
     SourceSpan,
     SpecIR,
 )
-from ....language.ir.signatures import natural_type
-from ....language.ir.types import BOOL, IntType
-from ....language.ir.verifier import verify
-from ....language.ir.walk import conjuncts, find, mapped, parts_of
+from quorate.language.ir.signatures import natural_type
+from quorate.language.ir.types import BOOL, IntType
+from quorate.language.ir.verifier import verify
+from quorate.language.ir.walk import conjuncts, find, mapped, parts_of
 
 _OTHER = {Op.LT: Op.LE, Op.LE: Op.LT, Op.AND: Op.OR, Op.OR: Op.AND, Op.MIN: Op.MAX, Op.MAX: Op.MIN}
 _SAID = {

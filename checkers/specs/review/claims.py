@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
 
-from ....support.files import from_here
-from ....support.plurals import counted
+from quorate.support.files import from_here
+from quorate.support.plurals import counted
+
 from ..mutation.sites import place_of
 from .inputs import ReviewedInstance
 from .result import ClaimStrength, ClaimStrengthRating, FindingKind

@@ -9,11 +9,12 @@ import linecache
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from ....language.inspection import CoverPoint, Site
-from ....language.instance import Instance
-from ....language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
-from ....language.ir.types import BOOL
-from ....language.ir.walk import conjuncts
+from quorate.language.inspection import CoverPoint, Site
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
+from quorate.language.ir.types import BOOL
+from quorate.language.ir.walk import conjuncts
+
 from ..explorer.bfs.expansion import StateExpander
 from ..explorer.queries.variants import ReachableStates
 from ..line_coverage import compile_with_flags, count_flags, set_flag

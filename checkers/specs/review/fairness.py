@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from ....language.base.kinds import Kind
+from quorate.language.base.kinds import Kind
+
 from .claims import ClaimStrengthReview
 from .result import FindingKind, ReviewFinding
 from .reviewer import InstanceReviewer

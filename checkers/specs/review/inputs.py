@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ....language.instance import Instance
-from ....traces.trace import Setting
+from quorate.language.instance import Instance
+from quorate.traces.trace import Setting
+
 from ...result import CheckResult
 from ..mutation.sites import MutationSite
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ....traces.trace import Setting
+from quorate.traces.trace import Setting
+
 from .claims import ClaimStrengthReview
 from .inputs import Parameters, ReviewedInstance, ReviewedModel
 from .result import FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
-from ....traces.trace import Setting
+from quorate.traces.trace import Setting
+
 from .inputs import Parameters, ReviewedParameter
 
 

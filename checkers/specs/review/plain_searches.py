@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ....language.instance import Instance
-from ....language.machine import Machine
-from ....language.outline import SpecOutline
-from ....language.values.core import State
-from ....support.limits import Limit, LimitReached
+from quorate.language.instance import Instance
+from quorate.language.machine import Machine
+from quorate.language.outline import SpecOutline
+from quorate.language.values.core import State
+from quorate.support.limits import Limit, LimitReached
+
 from ...result import PropertyVerdict
 from ..cpython.search import CPythonStateSearch, EvidenceRun, PythonSearchLimits
 from ..second_opinion.plain_search import search_under_cpython

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ....language.evaluation.traps import has_assertions
-from ....language.inspection import premise_name
-from ....language.ir import nodes
-from ....language.ir.types import BOOL
-from ....language.ir.walk import find, locals_read, rewritten
+from quorate.language.evaluation.traps import has_assertions
+from quorate.language.inspection import premise_name
+from quorate.language.ir import nodes
+from quorate.language.ir.types import BOOL
+from quorate.language.ir.walk import find, locals_read, rewritten
 
 _TRUE, _FALSE = nodes.Const(BOOL, True), nodes.Const(BOOL, False)
 

@@ -10,14 +10,15 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import cast
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....language.ir.capacity import OutOfCapacity, has_built_strings, is_growable
-from ....language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, TrapKind
-from ....language.ir.walk import find, state_read, types_of
-from ....language.progress import cases
-from ....support.errors import UsageError
-from ....support.limits import Deadline, Limit
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import OutOfCapacity, has_built_strings, is_growable
+from quorate.language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, TrapKind
+from quorate.language.ir.walk import find, state_read, types_of
+from quorate.language.progress import cases
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, Limit
+
 from ..mutation.schema import SELECTOR
 from ..symbolic import bits, compare
 from ..symbolic.bits import Bit

@@ -7,13 +7,14 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from ....language.base.diagnostics import Code, SpecErrors
-from ....language.base.kinds import ASSERTIONS
-from ....language.instance import Instance
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind, sentences
-from ....support.plurals import counted
-from ....traces.formatting import step_text
+from quorate.language.base.diagnostics import Code, SpecErrors
+from quorate.language.base.kinds import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind, sentences
+from quorate.support.plurals import counted
+from quorate.traces.formatting import step_text
+
 from ...errors import SpecProblem
 from ...result import SWARM, CheckResult
 from ..stateful.swarm.limits import SwarmLimits

@@ -6,9 +6,9 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
-from ....support.plurals import counted
-from ....support.results import Status
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
+from quorate.support.results import Status
 
 
 class ClaimStrength(StrEnum):

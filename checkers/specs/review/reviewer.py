@@ -10,19 +10,20 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.evaluation.traps import is_limit
-from ....language.inspection import MutantName, Site, SpecVariants, premise_name
-from ....language.instance import Instance
-from ....language.ir import nodes
-from ....language.ir.capacity import Key, OutOfCapacity
-from ....language.ir.walk import find, parts_of, rewritten
-from ....language.outline import SpecOutline, class_machine_of, inspector_of
-from ....language.progress import assumed_fairness
-from ....language.retries import with_capacity
-from ....support.errors import UsageError
-from ....support.limits import Limit, LimitReached
-from ....support.omissions import OmissionKind
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.traps import is_limit
+from quorate.language.inspection import MutantName, Site, SpecVariants, premise_name
+from quorate.language.instance import Instance
+from quorate.language.ir import nodes
+from quorate.language.ir.capacity import Key, OutOfCapacity
+from quorate.language.ir.walk import find, parts_of, rewritten
+from quorate.language.outline import SpecOutline, class_machine_of, inspector_of
+from quorate.language.progress import assumed_fairness
+from quorate.language.retries import with_capacity
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, LimitReached
+from quorate.support.omissions import OmissionKind
+
 from ...errors import SpecProblem
 from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict, Violation
 from ..cpython.search import PythonSearchLimits

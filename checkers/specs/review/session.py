@@ -9,8 +9,9 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
-from ....support.limits import Deadline, Limit, LimitReached
-from ....support.processes import ForkedWorker, ProcessDied, ProcessPool
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool
+
 from ..explorer.jit.native import NativeCompileError
 from .inputs import ReviewedInstance, ReviewedModel
 from .reviewer import InstanceReviewer, UnmutatedSpecCheck

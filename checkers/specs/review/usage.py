@@ -6,11 +6,12 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from ....language.declare.processes import ALL_ENDED
-from ....language.inspection import CoverPoint, Site
-from ....language.ir.nodes import SourceSpan
-from ....support.files import from_here
-from ....support.limits import Limit
+from quorate.language.declare.processes import ALL_ENDED
+from quorate.language.inspection import CoverPoint, Site
+from quorate.language.ir.nodes import SourceSpan
+from quorate.support.files import from_here
+from quorate.support.limits import Limit
+
 from ..mutation.sites import place_of
 from .claims import ClaimStrengthReview
 from .inputs import ReviewedParameter

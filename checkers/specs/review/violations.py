@@ -14,12 +14,13 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import ClassVar
 
-from ....language.evaluation.traps import is_limit
-from ....language.instance import Instance
-from ....language.ir.bounds import without_bounds
-from ....language.ir.nodes import PropertyKind, SpecIR
-from ....language.values.labels import Trap, Trapped
-from ....support.limits import Deadline, Limit
+from quorate.language.evaluation.traps import is_limit
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import without_bounds
+from quorate.language.ir.nodes import PropertyKind, SpecIR
+from quorate.language.values.labels import Trap, Trapped
+from quorate.support.limits import Deadline, Limit
+
 from ...errors import AsymmetricSpec
 from ..explorer.bfs.search import (
     BreadthFirstSearch,

@@ -12,18 +12,19 @@ from contextlib import suppress
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.base.kinds import TrapKind
-from ....language.evaluation.traps import unsafe_store
-from ....language.instance import Instance
-from ....language.values.labels import Label
-from ....support.errors import UsageError
-from ....support.files import from_here
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import TrapKind
+from quorate.language.evaluation.traps import unsafe_store
+from quorate.language.instance import Instance
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError
+from quorate.support.files import from_here
+
 from ...result import CheckResult, Verdict
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from ....language.cpython.machine import SpecMachine
-    from ....language.cpython.snapshots import Snapshot
+    from quorate.language.cpython.machine import SpecMachine
+    from quorate.language.cpython.snapshots import Snapshot
 
 
 def may_differ(instance: Instance) -> list[str]:

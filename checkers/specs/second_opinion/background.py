@@ -6,13 +6,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Self, TypeVar
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....language.outline import class_machine_of
-from ....support.errors import UsageError
-from ....support.limits import Limit
-from ....support.processes import BackgroundTask, ProcessDied
-from ....traces.trace import Trace, stored
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.outline import class_machine_of
+from quorate.support.errors import UsageError
+from quorate.support.limits import Limit
+from quorate.support.processes import BackgroundTask, ProcessDied
+from quorate.traces.trace import Trace, stored
+
 from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict
 from .aliasing import may_differ
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 import os
 
-from ....support.errors import UsageError
-from ....support.suggestions import brief
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief
 
 SHORT_SEARCH = 5
 """The time of a short search, as a multiple of the budget."""

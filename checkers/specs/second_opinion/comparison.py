@@ -6,22 +6,23 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any
 
-from ....language.base.kinds import PropertyKind
-from ....language.cpython.machine import SpecMachine
-from ....language.cpython.rules import Function
-from ....language.cpython.runner import GlobalMutationError
-from ....language.cpython.snapshots import Snapshot
-from ....language.declare.members import DeclarationError
-from ....language.evaluation.evaluator import IREvaluator
-from ....language.instance import Instance
-from ....language.ir.nodes import Refinement
-from ....language.machine import PropertyRule
-from ....language.reference import same_failure
-from ....language.retries import AutoCapacityEvaluator
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap, Trapped
-from ....support.limits import LimitReached
-from ....traces.formatting import show_briefly, step_text
+from quorate.language.base.kinds import PropertyKind
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.rules import Function
+from quorate.language.cpython.runner import GlobalMutationError
+from quorate.language.cpython.snapshots import Snapshot
+from quorate.language.declare.members import DeclarationError
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Refinement
+from quorate.language.machine import PropertyRule
+from quorate.language.reference import same_failure
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.limits import LimitReached
+from quorate.traces.formatting import show_briefly, step_text
+
 from ...result import SecondOpinion
 from .aliasing import cause_of
 from .compiled import MemoizedEvaluator

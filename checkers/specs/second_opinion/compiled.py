@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, NamedTuple
 
-from ....language.declare.declarations import BY_HAND, running
-from ....language.ir.nodes import SpecIR
-from ....language.ir.walk import state_read, state_written
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Trap, Trapped
+from quorate.language.declare.declarations import BY_HAND, running
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.walk import state_read, state_written
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label, Trap, Trapped
 
 Numbers = tuple[int, ...]
 """A state, or two in a row, with a number in place of each value."""

@@ -15,20 +15,21 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, NamedTuple
 
-from ....language.base.failures import ActionDisabled
-from ....language.base.kinds import TrapKind
-from ....language.cpython.arguments import Binding
-from ....language.cpython.choices import ChoiceScript
-from ....language.cpython.failures import trap_of
-from ....language.cpython.machine import SpecMachine
-from ....language.cpython.rules import ActionRule
-from ....language.cpython.snapshots import Places, Snapshot, SnapshotReader
-from ....language.declare.declarations import StepContext, running
-from ....language.declare.processes import START, ProcessTable, expansion_of
-from ....language.machine import MachineStep
-from ....language.values.labels import Label, Trap
-from ....traces.formatting import show_briefly, step_text
-from ....traces.trace import Trace
+from quorate.language.base.failures import ActionDisabled
+from quorate.language.base.kinds import TrapKind
+from quorate.language.cpython.arguments import Binding
+from quorate.language.cpython.choices import ChoiceScript
+from quorate.language.cpython.failures import trap_of
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.rules import ActionRule
+from quorate.language.cpython.snapshots import Places, Snapshot, SnapshotReader
+from quorate.language.declare.declarations import StepContext, running
+from quorate.language.declare.processes import START, ProcessTable, expansion_of
+from quorate.language.machine import MachineStep
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.formatting import show_briefly, step_text
+from quorate.traces.trace import Trace
+
 from ...result import CoroutineOpinion
 
 _BY_LEVELS = 0.6  # of the time; random runs get the rest

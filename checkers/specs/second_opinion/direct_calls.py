@@ -11,11 +11,12 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.cpython_fallback import uncompiled
-from ....language.instance import Instance
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind, as_limits
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.cpython_fallback import uncompiled
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind, as_limits
+
 from ...result import NO_START, CheckResult, PropertyVerdict, SecondOpinion, Verdict
 from .aliasing import may_differ, result_and_store
 from .budgets import SHORT_SEARCH, budget

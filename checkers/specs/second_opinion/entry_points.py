@@ -7,7 +7,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 if TYPE_CHECKING:
-    from ....language.instance import Instance
+    from quorate.language.instance import Instance
+
     from ...result import CheckResult
 
 Engine = TypeVar("Engine", bound="Callable[..., CheckResult]")

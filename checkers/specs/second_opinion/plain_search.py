@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ....language.instance import Instance
-from ....language.outline import SpecOutline
-from ....traces.claims import lassos
-from ....traces.trace import TraceMeta, stored
+from quorate.language.instance import Instance
+from quorate.language.outline import SpecOutline
+from quorate.traces.claims import lassos
+from quorate.traces.trace import TraceMeta, stored
+
 from ...errors import InternalDisagreement
 from ...result import PYTHON, CheckResult, Violation
 from ..cpython.check import check

@@ -5,15 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Self
 
-from ....language.cpython_fallback import uncompiled
-from ....language.declare.flaws import with_flaws
-from ....language.declare.processes import CURSOR, UNWINDING, expansion_of
-from ....language.evaluation.traps import is_unfollowed
-from ....language.instance import Instance
-from ....language.outline import class_machine_of
-from ....support.omissions import OmissionKind
-from ....support.processes import BackgroundTask
-from ....traces.trace import stored
+from quorate.language.cpython_fallback import uncompiled
+from quorate.language.declare.flaws import with_flaws
+from quorate.language.declare.processes import CURSOR, UNWINDING, expansion_of
+from quorate.language.evaluation.traps import is_unfollowed
+from quorate.language.instance import Instance
+from quorate.language.outline import class_machine_of
+from quorate.support.omissions import OmissionKind
+from quorate.support.processes import BackgroundTask
+from quorate.traces.trace import stored
+
 from ...result import CheckResult, CoroutineOpinion, PropertyVerdict, Violation, conclusion
 from .background import awaited
 
@@ -76,7 +77,7 @@ def variant_after(instance: Instance, result: CheckResult, seconds: float) -> In
 
     Its exception may lead into a `finally`, or its loop may need to keep the iterator.
     """
-    from ....language.process.unwinding import unwinding
+    from quorate.language.process.unwinding import unwinding
 
     if instance.arguments is None:
         return None

@@ -10,12 +10,13 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
-from ....language.machine import MachineState
-from ....language.values.core import State
-from ....language.values.labels import Label
-from ....traces.differences import state_differences
-from ....traces.formatting import show_briefly
-from ....traces.trace import Trace
+from quorate.language.machine import MachineState
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import show_briefly
+from quorate.traces.trace import Trace
+
 from ...result import SecondOpinion, ShortestRun
 from .compiled import MemoizedEvaluator, Numbers
 

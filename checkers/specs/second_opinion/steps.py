@@ -7,14 +7,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ....language.base.kinds import Kind
-from ....language.cpython.machine import SpecMachine
-from ....language.cpython.snapshots import FrozenObject, Snapshot
-from ....language.machine import MachineStep, PrunedStep
-from ....language.reference import same_failure
-from ....language.values.core import State
-from ....language.values.labels import Label, Trap
-from ....traces.formatting import step_text
+from quorate.language.base.kinds import Kind
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.snapshots import FrozenObject, Snapshot
+from quorate.language.machine import MachineStep, PrunedStep
+from quorate.language.reference import same_failure
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.formatting import step_text
+
 from .compiled import MemoizedEvaluator, Numbers
 from .sampling import CrossCheckUnavailable, SemanticsMismatch, StatePair, difference_between
 

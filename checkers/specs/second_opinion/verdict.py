@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ....language.instance import Instance
+from quorate.language.instance import Instance
+
 from ...result import CheckResult
 from ..cpython.search import PythonSearchLimits as PythonSearchLimits
 from .entry_points import entry_point

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from operator import itemgetter
 
-from ....support.plurals import counted
+from quorate.support.plurals import counted
+
 from ...result import RandomSearchCoverage
 from .stepper import CompiledStepper
 from .walk import RandomWalk

@@ -15,13 +15,14 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from functools import cache
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, PropertyKind
-from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
-from ....language.values.core import Value
-from ....language.values.labels import Label, Trapped
-from ....support.limits import Deadline
-from ....support.plurals import counted
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label, Trapped
+from quorate.support.limits import Deadline
+from quorate.support.plurals import counted
+
 from ...result import Violation
 from .code import CompiledCodeTrapped
 from .findings import FailureShrinker

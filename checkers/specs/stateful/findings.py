@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ....harness.adapter import AnyAdapter
-from ....harness.lockstep.coverage import ComparedVariableCounts, pending_work
-from ....harness.lockstep.external import semantics_for
-from ....harness.replay import ReplayResult, follow
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, SpecIR
-from ....language.semantics import Semantics
-from ....language.values.core import State
-from ....language.values.labels import Label
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind
-from ....traces.trace import Outcome
+from quorate.harness.adapter import AnyAdapter
+from quorate.harness.lockstep.coverage import ComparedVariableCounts, pending_work
+from quorate.harness.lockstep.external import semantics_for
+from quorate.harness.replay import ReplayResult, follow
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, SpecIR
+from quorate.language.semantics import Semantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.trace import Outcome
+
 from ...result import Violation
 from ..assertions import failure
 from ..confirmation import ReferenceRun, TraceConfirmer

@@ -14,9 +14,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ....language.ir import nodes
-from ....language.ir.analysis.guarded_parameters import leading_guards
-from ....language.ir.nodes import (
+from quorate.language.ir import nodes
+from quorate.language.ir.analysis.guarded_parameters import leading_guards
+from quorate.language.ir.nodes import (
     Action,
     Apply,
     Assign,
@@ -32,7 +32,7 @@ from ....language.ir.nodes import (
     Stmt,
     Variable,
 )
-from ....language.ir.types import BOOL, IntType, OptionType, Type
+from quorate.language.ir.types import BOOL, IntType, OptionType, Type
 
 _ORDERING = Op.EQ, Op.LT, Op.LE, Op.MIN, Op.MAX
 

@@ -6,10 +6,11 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ....language.instance import Instance
-from ....language.ir.bounds import bounds
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import names_of, restricted_to

@@ -29,16 +29,17 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
-from ....harness.adapter import AnyAdapter
-from ....harness.direct import DirectAdapter
-from ....language.instance import instantiate
-from ....language.ir.nodes import Action, SpecIR
-from ....language.ir.walk import has_choice
-from ....language.retries import with_capacity
-from ....language.spec import Spec
-from ....language.values.core import Value, order_key
-from ....language.values.labels import Trap
-from ....support.errors import UsageError
+from quorate.harness.adapter import AnyAdapter
+from quorate.harness.direct import DirectAdapter
+from quorate.language.instance import instantiate
+from quorate.language.ir.nodes import Action, SpecIR
+from quorate.language.ir.walk import has_choice
+from quorate.language.retries import with_capacity
+from quorate.language.spec import Spec
+from quorate.language.values.core import Value, order_key
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+
 from .findings import ImplementationUnderTest
 from .opinion import translation_doubts
 from .target import HypothesisTarget, UnshrunkFailure

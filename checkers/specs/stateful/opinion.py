@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from ....language.instance import Instance
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind
-from ....traces.formatting import step_text
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.formatting import step_text
+
 from ...result import PYTHON, CheckResult, Verdict
 from ..confirmed_instances import opinion_on
 from ..explorer import explore

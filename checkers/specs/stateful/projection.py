@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....language.ir import nodes, types
-from ....language.ir.signatures import natural_fold_type, natural_type
+from quorate.language.ir import nodes, types
+from quorate.language.ir.signatures import natural_fold_type, natural_type
 
 NAME = "_abstract_state"  # names of a spec's own begin with a letter
 MOST_NUMBERS = 16

@@ -6,16 +6,17 @@ import random
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ....language.instance import Instance
-from ....language.ir.bounds import bounds
-from ....language.ir.nodes import PropertyKind, SpecIR
-from ....language.values.labels import Trap
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
-from ....support.system import peak_memory
-from ....traces.trace import Outcome
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.nodes import PropertyKind, SpecIR
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+from quorate.traces.trace import Outcome
+
 from ...result import (
     INTERRUPTED,
     NO_START,

@@ -11,13 +11,14 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, PropertyKind, SpecIR
-from ....language.ir.walk import has_choice
-from ....language.values.core import State, Value
-from ....language.values.labels import Label
-from ....language.values.universe import Universe
+from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind, SpecIR
+from quorate.language.ir.walk import has_choice
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.universe import Universe
+
 from ..explorer.jit.native import compile_quickly
 from ..explorer.states.codec import StateCodec
 from ..explorer.states.layout import FieldPosition, LayoutError

@@ -8,13 +8,14 @@ import re
 import shlex
 from pathlib import Path
 
-from ....language.base.sources import in_notebook
-from ....language.instance import Instance
-from ....support.omissions import sentences
-from ....traces import itf
-from ....traces.claims.lassos import finite_runs_note
-from ....traces.display.code import as_code
-from ....traces.trace import Outcome, Trace
+from quorate.language.base.sources import in_notebook
+from quorate.language.instance import Instance
+from quorate.support.omissions import sentences
+from quorate.traces import itf
+from quorate.traces.claims.lassos import finite_runs_note
+from quorate.traces.display.code import as_code
+from quorate.traces.trace import Outcome, Trace
+
 from ...result import RandomSearchCoverage, Violation
 from ..string_coverage import untried_in
 from .coverage import AbstractStateCoverage, never_taken, poor_sample

@@ -10,7 +10,8 @@ import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from ....support.shrinking import shrink
+from quorate.support.shrinking import shrink
+
 from .code import CompiledCodeTrapped
 from .stepper import BOUNDS, CompiledStepper, Observed, PropertyHit
 

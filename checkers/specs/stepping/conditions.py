@@ -13,10 +13,10 @@ import linecache
 from collections.abc import Callable
 from typing import Any
 
-from ....language import witness
-from ....language.instance import Instance
-from ....support.annotations import annotations_of
-from ....support.errors import UsageError
+from quorate.language import witness
+from quorate.language.instance import Instance
+from quorate.support.annotations import annotations_of
+from quorate.support.errors import UsageError
 
 NAME = "typed_condition"
 LONGEST = 1000  # characters

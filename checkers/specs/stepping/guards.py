@@ -9,14 +9,15 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import Any
 
-from ....language.cpython.semantics import CPythonSemantics
-from ....language.declare.declarations import require, within
-from ....language.ir.nodes import Action, SourceSpan
-from ....language.outline import inspector_of
-from ....language.values.core import State
-from ....language.values.labels import Label
-from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards, guard_of
-from ....traces.formatting import show_briefly, step_text
+from quorate.language.cpython.semantics import CPythonSemantics
+from quorate.language.declare.declarations import require, within
+from quorate.language.ir.nodes import Action, SourceSpan
+from quorate.language.outline import inspector_of
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.traces.claims.disabled import FalseGuard, drawing_guards, false_guards, guard_of
+from quorate.traces.formatting import show_briefly, step_text
+
 from .navigator import StateNavigator
 
 MOST = 24

@@ -7,17 +7,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 
-from ....language.base.kinds import PropertyKind, TrapKind
-from ....language.evaluation.traps import ASSERTIONS
-from ....language.instance import Instance
-from ....language.outline import judges_start
-from ....language.values.core import State
-from ....language.values.labels import Transition, Trap, Trapped
-from ....support.errors import UsageError
-from ....support.limits import Deadline, LimitReached
-from ....traces.claims.properties import property_values
-from ....traces.formatting import step_text
-from ....traces.trace import Trace, TraceMeta, TrapStep
+from quorate.language.base.kinds import PropertyKind, TrapKind
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.language.outline import judges_start
+from quorate.language.values.core import State
+from quorate.language.values.labels import Transition, Trap, Trapped
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.traces.claims.properties import property_values
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Trace, TraceMeta, TrapStep
 
 SMALL = 150
 """States of a graph that is drawn whole."""

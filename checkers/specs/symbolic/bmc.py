@@ -15,14 +15,15 @@ from dataclasses import dataclass
 
 import z3
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Property, PropertyKind
-from ....language.values.core import State
-from ....support.interrupts import deferring_interrupts
-from ....support.limits import Deadline, Limit
-from ....support.plurals import counted
-from ....support.system import peak_memory
-from ....traces.trace import Trace
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.values.core import State
+from quorate.support.interrupts import deferring_interrupts
+from quorate.support.limits import Deadline, Limit
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+from quorate.traces.trace import Trace
+
 from ...result import (
     INTERRUPTED,
     NO_START,

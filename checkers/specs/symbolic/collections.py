@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from ....language.ir.types import BagType, SetType
+from quorate.language.ir.types import BagType, SetType
+
 from . import bits, numbers
 from .bits import Bit
 from .compare import chosen_slot, copies_in, equal, less, only_if

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op, Property, SourceSpan
-from ....support.files import lines_of
+from quorate.language.base.diagnostics import read_source
+from quorate.language.ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op, Property, SourceSpan
+from quorate.support.files import lines_of
 
 _WIDEST = 100
 

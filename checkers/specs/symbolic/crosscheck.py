@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....support.interrupts import allowing_interrupts
-from ....support.limits import Deadline
-from ....support.omissions import OmissionKind
-from ....support.plurals import counted
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.support.interrupts import allowing_interrupts
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+
 from ...errors import InternalDisagreement
 from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict
 from ..assertions import TRAP_KINDS

@@ -12,8 +12,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import assert_never
 
-from ....language.evaluation.traps import trap_at
-from ....language.ir.nodes import (
+from quorate.language.evaluation.traps import trap_at
+from quorate.language.ir.nodes import (
     Apply,
     Assign,
     Bind,
@@ -32,8 +32,9 @@ from ....language.ir.nodes import (
     TrapKind,
     Var,
 )
-from ....language.ir.types import BoolType, EnumType, MapType, NodeType, SetType
-from ....language.values.labels import Trap
+from quorate.language.ir.types import BoolType, EnumType, MapType, NodeType, SetType
+from quorate.language.values.labels import Trap
+
 from . import bits, compare, numbers
 from .bits import Bit
 from .collections import Item, items, of_items

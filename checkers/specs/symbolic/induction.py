@@ -11,17 +11,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from ....language.evaluation.traps import ASSERTIONS
-from ....language.instance import Instance
-from ....language.ir.nodes import PropertyKind
-from ....language.values.core import State
-from ....support.errors import UsageError
-from ....support.interrupts import deferring_interrupts
-from ....support.limits import Deadline, Limit
-from ....support.omissions import Omission, OmissionKind
-from ....support.plurals import counted
-from ....support.system import peak_memory
-from ....traces.formatting import show
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.values.core import State
+from quorate.support.errors import UsageError
+from quorate.support.interrupts import deferring_interrupts
+from quorate.support.limits import Deadline, Limit
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+from quorate.traces.formatting import show
+
 from ...result import (
     INTERRUPTED,
     CheckResult,

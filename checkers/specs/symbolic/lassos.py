@@ -16,13 +16,14 @@ from dataclasses import dataclass, field, replace
 
 import z3
 
-from ....language.ir.nodes import Fairness, Property, PropertyKind
-from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
-from ....language.semantics import FairnessSemantics
-from ....language.values.core import State
-from ....support.limits import Deadline
-from ....support.plurals import counted
-from ....traces.claims.lassos import judge_lasso
+from quorate.language.ir.nodes import Fairness, Property, PropertyKind
+from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
+from quorate.language.semantics import FairnessSemantics
+from quorate.language.values.core import State
+from quorate.support.limits import Deadline
+from quorate.support.plurals import counted
+from quorate.traces.claims.lassos import judge_lasso
+
 from ...result import SolverQuery, Violation
 from ..confirmation import TraceConfirmer
 from . import bits, compare

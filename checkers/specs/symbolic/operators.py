@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import z3
 
-from ....language.ir.nodes import Apply, Op, TrapKind
-from ....language.ir.types import (
+from quorate.language.ir.nodes import Apply, Op, TrapKind
+from quorate.language.ir.types import (
     BagType,
     EnumType,
     IntType,
@@ -20,6 +20,7 @@ from ....language.ir.types import (
     UnionType,
     paired,
 )
+
 from . import bits, collections, compare, numbers, sequences
 from .bits import Bit
 from .numbers import SmtInt

@@ -13,8 +13,9 @@ from enum import Enum
 
 import z3
 
-from ....support.interrupts import allowing_interrupts
-from ....support.limits import Deadline, Limit
+from quorate.support.interrupts import allowing_interrupts
+from quorate.support.limits import Deadline, Limit
+
 from ...result import SolverQuery
 from . import bits
 from .bits import Bit

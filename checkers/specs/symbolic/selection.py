@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ....language.ir.bounds import bounds
-from ....language.ir.nodes import Property, PropertyKind, SpecIR
-from ....support.errors import UsageError
-from ....support.omissions import Omission, OmissionKind
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.nodes import Property, PropertyKind, SpecIR
+from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
 
 
 @dataclass(frozen=True)

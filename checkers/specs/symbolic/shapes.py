@@ -21,8 +21,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
-from ....language.ir.types import BagType, SetType, cardinality
-from ....language.values.core import Value
+from quorate.language.ir.types import BagType, SetType, cardinality
+from quorate.language.values.core import Value
+
 from . import numbers
 from .bits import Bit
 from .numbers import SmtInt

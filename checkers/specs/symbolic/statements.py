@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ....language.ir.nodes import (
+from quorate.language.ir.nodes import (
     Assign,
     Bind,
     Change,
@@ -23,8 +23,9 @@ from ....language.ir.nodes import (
     Stmt,
     TrapKind,
 )
-from ....language.ir.types import BagType, SeqType, SetType, Type
-from ....language.values.labels import Trap
+from quorate.language.ir.types import BagType, SeqType, SetType, Type
+from quorate.language.values.labels import Trap
+
 from . import bits, collections, numbers, sequences
 from .bits import Bit
 from .expressions import ExpressionEncoder, SmtScope, merged

@@ -14,13 +14,14 @@ from operator import eq
 
 import z3
 
-from ....language.base.diagnostics import SpecErrors
-from ....language.instance import Instance
-from ....language.ir.nodes import Property
-from ....language.values.core import State
-from ....language.values.labels import Trap, Trapped
-from ....support.interrupts import allowing_interrupts
-from ....support.limits import Deadline, Limit
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap, Trapped
+from quorate.support.interrupts import allowing_interrupts
+from quorate.support.limits import Deadline, Limit
+
 from ...result import SolverQuery, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer

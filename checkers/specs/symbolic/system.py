@@ -7,11 +7,12 @@ from dataclasses import dataclass, field, replace
 
 import z3
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Action, Expr, SpecIR
-from ....language.values.core import State
-from ....language.values.labels import Trap
-from ....support.limits import Deadline
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Expr, SpecIR
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
+
 from . import bits, compare
 from .bits import Bit
 from .expressions import ExpressionEncoder, SmtScope

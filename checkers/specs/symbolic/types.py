@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import z3
 
-from ....language.ir.types import (
+from quorate.language.ir.types import (
     BagType,
     BoolType,
     EnumType,
@@ -19,13 +19,14 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ....language.values.core import FrozenBag, FrozenMap, Value, order_key, variant_name
-from ....language.values.domains import values_of
-from ....language.values.enums import name_of
-from ....language.values.tuples import field_value
-from ....language.values.universe import Universe
-from ....support.errors import UsageError
-from ....support.limits import Deadline
+from quorate.language.values.core import FrozenBag, FrozenMap, Value, order_key, variant_name
+from quorate.language.values.domains import values_of
+from quorate.language.values.enums import name_of
+from quorate.language.values.tuples import field_value
+from quorate.language.values.universe import Universe
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+
 from . import bits, compare, numbers
 from .bits import Bit
 from .names import added, named, numbered

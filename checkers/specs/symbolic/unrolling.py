@@ -11,11 +11,12 @@ from functools import cached_property
 
 import z3
 
-from ....language.instance import Instance
-from ....language.ir.nodes import Expr, Property
-from ....language.values.core import State
-from ....language.values.labels import Trap
-from ....support.limits import Deadline
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Expr, Property
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
+
 from . import bits
 from .bits import Bit
 from .names import added, named

@@ -7,14 +7,15 @@ from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import cache, partial
 from typing import Any
 
-from ....language.evaluation.evaluator import IREvaluator
-from ....language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
-from ....language.semantics import SAFETY
-from ....language.translated import TranslatedInstance
-from ....language.values.core import State
-from ....language.values.domains import values_of
-from ....language.values.labels import Label, Trap, Trapped
-from ....traces.formatting import step_text
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
+from quorate.language.semantics import SAFETY
+from quorate.language.translated import TranslatedInstance
+from quorate.language.values.core import State
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.formatting import step_text
+
 from ...result import SecondOpinion
 from ..second_opinion.compiled import MemoizedEvaluator, Numbers
 from ..second_opinion.sampling import (

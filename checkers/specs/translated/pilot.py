@@ -6,7 +6,8 @@ import time
 from collections.abc import Callable
 from functools import cache
 
-from ....language.machine import MachineState
+from quorate.language.machine import MachineState
+
 from ..cpython.check import DEEPEST
 from ..cpython.search import CPythonStateSearch
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ....language.base.kinds import ASSERTIONS
-from ....language.instance import Instance
-from ....language.machine import Machine, MachineState
-from ....language.translated import TranslatedInstance
-from ....support.omissions import OmissionKind
+from quorate.language.base.kinds import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.language.machine import Machine, MachineState
+from quorate.language.translated import TranslatedInstance
+from quorate.support.omissions import OmissionKind
+
 from ...errors import InternalDisagreement
 from ...result import CheckResult, PropertyVerdict, Verdict, Violation, conclusion, remark_lines
 from ..confirmation import TraceConfirmer

@@ -10,8 +10,9 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from ....support.omissions import OmissionKind
-from ....support.passwords import hide
+from quorate.support.omissions import OmissionKind
+from quorate.support.passwords import hide
+
 from ... import outside
 from ...servers.contract import Address, Request
 from ...servers.postgres import display, tls

@@ -17,7 +17,8 @@ from enum import Enum
 from functools import partial
 from typing import Any, Protocol
 
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from ...outside import note_omission, note_relay
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol

@@ -7,9 +7,10 @@ from dataclasses import replace
 from types import CodeType
 from typing import Any
 
-from ....support.files import from_here
-from ....support.passwords import without_passwords
-from ....traces.statements import StatementEvent, StatementRow
+from quorate.support.files import from_here
+from quorate.support.passwords import without_passwords
+from quorate.traces.statements import StatementEvent, StatementRow
+
 from ..schedule import FAULTS, LOST_ANSWER, ScheduleDecision
 from .connections import Happening, LogEntry, RoundTrip, ServerConnection
 from .senders import Sender

@@ -10,8 +10,9 @@ from importlib.machinery import ExtensionFileLoader
 from types import FrameType
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.suggestions import brief, suggestion
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, suggestion
+
 from ...user_errors import is_foreign, is_own
 from ..frames import is_tools_frame, is_within_run, module_of
 

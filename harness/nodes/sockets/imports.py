@@ -11,7 +11,8 @@ from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ...event_loop.set_order import number_module
 
 CompiledModules = dict[str, SourceFileLoader]

@@ -19,8 +19,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.stalls import abandon_thread
+from quorate.support.errors import UsageError
+from quorate.support.stalls import abandon_thread
+
 from ...event_loop.frames import caller
 from ...event_loop.loop import SimulatedLoop
 from ...event_loop.schedule import FORGET, Schedule, ScheduleDecision

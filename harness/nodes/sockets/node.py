@@ -10,7 +10,8 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 from pathlib import Path
 
-from ....support.system import memory_folder
+from quorate.support.system import memory_folder
+
 from ...event_loop.intercepting import intercepting, number_newer_classes
 from ..base import FreeNode, options_of, require_plain_methods
 from ..events import ClusterSetup, EventKind, NodeEvent, NodeSystem, Reaction

@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from ....support.plurals import counted
+from quorate.support.plurals import counted
 
 _HEADERS = (0, 2, 4, 8)  # the usual sizes of a length in front of a message
 _WIDTH = 300

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from . import messages
 from .queries import Trait
 from .statements import Statement

@@ -10,7 +10,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from ....support.passwords import hide
+from quorate.support.passwords import hide
+
 from ..contract import Address, Unschedulable
 from ..links import dial
 from . import messages, passwords, pausing, tls

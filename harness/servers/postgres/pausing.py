@@ -13,7 +13,7 @@ import socket
 import struct
 from contextlib import suppress
 
-from ....support import system
+from quorate.support import system
 
 _paused: dict[int, tuple[int, int]] = {}
 """For each process, a pipe whose closing has the kernel resume it, even if we are killed."""

@@ -7,8 +7,9 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ....support.limits import Deadline
-from ....support.stalls import excused
+from quorate.support.limits import Deadline
+from quorate.support.stalls import excused
+
 from ..contract import Unschedulable
 from . import messages, tls
 from .backend import Backend, Login, ServerError, rows

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from ....support.passwords import hide
+from quorate.support.passwords import hide
+
 from ..contract import Request, Unschedulable
 from . import messages
 from .autocommit import ImplicitCommit

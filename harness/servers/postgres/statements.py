@@ -6,7 +6,8 @@ import codecs
 from dataclasses import dataclass, field
 from functools import cache
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from ..contract import Request
 from . import display, messages, sql
 from .messages import HEADER, decoded, encoded, message

@@ -6,8 +6,9 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ....support.limits import Deadline
-from ....support.stalls import excused
+from quorate.support.limits import Deadline
+from quorate.support.stalls import excused
+
 from ..contract import RunClock, Unschedulable
 from . import pausing, sleeps, timeouts
 from .backend import STALL

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from ....support.keeper import family, kept
-from ....support.stalls import excused
+from quorate.support.keeper import family, kept
+from quorate.support.stalls import excused
+
 from ..contract import Address
 from ..turns import turn
 from .resp import RedisClient, ReplyError

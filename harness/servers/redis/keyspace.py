@@ -9,7 +9,8 @@ from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from ...outside import note_omission
 from ..contract import Address, RunClock, Unschedulable
 from ..leases import Database, leased, partly_provided, provider_of

@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 from collections import Counter
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from .commands import Command
 from .keyspace import Keyspace
 

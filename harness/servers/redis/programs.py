@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from ..contract import Address, Unschedulable
 from . import resp, scripts
 from .commands import Command

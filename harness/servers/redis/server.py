@@ -7,8 +7,9 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
-from ....support.omissions import OmissionKind
-from ....support.passwords import hide
+from quorate.support.omissions import OmissionKind
+from quorate.support.passwords import hide
+
 from ..contract import Address, Request, RunClock, Unschedulable
 from . import resp, scripts
 from .channels import Subscriptions

@@ -8,7 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from ..contract import Unschedulable
 from . import resp, scripts
 from .commands import Command

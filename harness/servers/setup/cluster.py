@@ -16,9 +16,10 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from urllib.parse import quote, urlencode
 
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.passwords import hide
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.passwords import hide
+
 from ..contract import Address, Unschedulable
 from ..postgres import tls
 from ..postgres.backend import Backend, Login, PasswordNeeded, ServerError

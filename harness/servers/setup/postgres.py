@@ -13,9 +13,10 @@ import pickle
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 
-from ....support.errors import UsageError
-from ....support.keeper import family, kept
-from ....support.stalls import excused
+from quorate.support.errors import UsageError
+from quorate.support.keeper import family, kept
+from quorate.support.stalls import excused
+
 from ..contract import Unschedulable
 from ..leases import Database
 from ..postgres.backend import Backend, ServerError

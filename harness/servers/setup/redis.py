@@ -8,9 +8,10 @@ import socket
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 
-from ....support.errors import UsageError
-from ....support.keeper import family, kept
-from ....support.stalls import excused
+from quorate.support.errors import UsageError
+from quorate.support.keeper import family, kept
+from quorate.support.stalls import excused
+
 from ..contract import Address, Unschedulable
 from ..leases import Database, in_turn, partly_provided
 from ..protocols import known_servers

@@ -12,7 +12,8 @@ import struct
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from ....support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind
+
 from ...outside import note_omission
 from ..postgres.backend import Backend, ServerError
 

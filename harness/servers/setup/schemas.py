@@ -19,9 +19,10 @@ from pathlib import Path, PurePath
 from types import FunctionType, MethodType
 from typing import Any
 
-from ....support.errors import UsageError
-from ....support.files import from_here, read_text
-from ....support.keeper import family
+from quorate.support.errors import UsageError
+from quorate.support.files import from_here, read_text
+from quorate.support.keeper import family
+
 from ...user_errors import error_line
 from ..postgres import messages, sql
 from ..postgres.backend import Backend, ServerError, rows

@@ -17,9 +17,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ....support.programs import SupervisedProcess, run, scratch_folder
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.programs import SupervisedProcess, run, scratch_folder
 
 _OFF_THE_PATH = (
     "/usr/lib/postgresql/*/bin/initdb",

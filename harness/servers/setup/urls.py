@@ -7,8 +7,9 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from ....support.errors import UsageError
-from ....support.passwords import hide
+from quorate.support.errors import UsageError
+from quorate.support.passwords import hide
+
 from ..contract import Address
 
 __tracebackhide__ = True  # pytest would show the pieces of a password that was misread.

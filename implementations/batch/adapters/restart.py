@@ -7,13 +7,14 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.values.core import Value
-from ....models.batch.restart import RestartingBatch
-from ....runtime.contract import SetTimer
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.values.core import Value
+from quorate.models.batch.restart import RestartingBatch
+from quorate.runtime.contract import SetTimer
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ..adapter import BatchSession
 from ..core import MASTER, BatchMaster
 from ..executor import BatchExecutor

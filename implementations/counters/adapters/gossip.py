@@ -7,10 +7,11 @@ from itertools import pairwise
 from types import SimpleNamespace
 from typing import Any
 
-from ....harness import sessions
-from ....models.counters import gossip as spec
-from ....runtime.contract import Persist, Start
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.models.counters import gossip as spec
+from quorate.runtime.contract import Persist, Start
+from quorate.runtime.storage import StorageLog
+
 from .. import gossip as core
 
 

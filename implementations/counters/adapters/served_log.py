@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....harness.log_map import Line
-from ....harness.sessions.served_logs import ServedLogMap
+from quorate.harness.log_map import Line
+from quorate.harness.sessions.served_logs import ServedLogMap
 
 _MOST_STEPS = 1_000_000
 

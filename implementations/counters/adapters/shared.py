@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....models.counters import shared as spec
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.models.counters import shared as spec
+from quorate.runtime.storage import StorageLog
+
 from .. import shared as core
 
 

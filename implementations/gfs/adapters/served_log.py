@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from ....harness.log_map import Line
-from ....harness.sessions.served_logs import LEASE, ServedLogMap, busiest
+from quorate.harness.log_map import Line
+from quorate.harness.sessions.served_logs import LEASE, ServedLogMap, busiest
 
 
 class ChunkLogMap(ServedLogMap):

@@ -7,12 +7,13 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, Self
 
-from ....harness import sessions
-from ....harness.sessions.networks import Envelope, StepArguments
-from ....models.gfs.messages import Control
-from ....models.gfs.upkeep import Upkeep
-from ....runtime.contract import Persist
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.sessions.networks import Envelope, StepArguments
+from quorate.models.gfs.messages import Control
+from quorate.models.gfs.upkeep import Upkeep
+from quorate.runtime.contract import Persist
+from quorate.runtime.storage import StorageLog
+
 from .. import GfsOptions, Opened
 from ..adapter import HANDLE, DriftFreeSession, GfsSession
 from ..adapter import adapter as plain

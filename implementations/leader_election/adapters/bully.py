@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....models.leader_election import bully as spec
-from ....runtime.contract import Start
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.models.leader_election import bully as spec
+from quorate.runtime.contract import Start
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from .. import bully as core
 
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.leader_election import chang_roberts as spec
-from ....runtime.contract import Start
-from ....runtime.storage import StorageLog
-from ....traces.partial_states import Named
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.leader_election import chang_roberts as spec
+from quorate.runtime.contract import Start
+from quorate.runtime.storage import StorageLog
+from quorate.traces.partial_states import Named
+
 from .. import ring as core
 
 

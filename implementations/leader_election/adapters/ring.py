@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.leader_election import ring as spec
-from ....runtime.contract import Start
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.leader_election import ring as spec
+from quorate.runtime.contract import Start
+
 from .. import ring as core
 
 

@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.locks import chubby as spec
-from ....models.locks import chubby_messages, service
-from ....runtime.contract import Clock
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.locks import chubby as spec
+from quorate.models.locks import chubby_messages, service
+from quorate.runtime.contract import Clock
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ... import locks, raft
 from .. import database, files, messages
 from ..client import LockTimer

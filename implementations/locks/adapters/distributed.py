@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....models.locks import distributed as spec
-from ....runtime.storage import StorageLog
-from ....traces.partial_states import Named
+from quorate.harness import sessions
+from quorate.models.locks import distributed as spec
+from quorate.runtime.storage import StorageLog
+from quorate.traces.partial_states import Named
+
 from .. import distributed as core
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....harness.log_map import Line
-from ....harness.sessions.served_logs import LEASE, ServedLogMap, busiest
+from quorate.harness.log_map import Line
+from quorate.harness.sessions.served_logs import LEASE, ServedLogMap, busiest
 
 _AT_CLIENT = {"Call": "keep_alive", "Expired": "end_grace"}
 _REQUESTS = {"Lock": "acquire", "Unlock": "release", "Put": "write"}

@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.locks import service as spec
-from ....models.locks.service_progress import LockServiceProgress
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.locks import service as spec
+from quorate.models.locks.service_progress import LockServiceProgress
+from quorate.runtime.storage import StorageLog
+
 from ... import locks
 from .. import files
 from .. import service as core

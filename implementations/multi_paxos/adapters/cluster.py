@@ -10,11 +10,12 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....harness.sessions.clients import CounterHistory
-from ....models.paxos import multi as spec
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.sessions.clients import CounterHistory
+from quorate.models.paxos import multi as spec
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ... import multi_paxos as core
 
 CHECKPOINT_EVERY = 8

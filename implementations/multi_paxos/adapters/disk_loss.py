@@ -10,12 +10,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.ir.nodes import Kind
-from ....models.paxos import multi_disk_loss as spec
-from ....models.paxos.multi import Accept
-from ....runtime.storage import MemoryLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.ir.nodes import Kind
+from quorate.models.paxos import multi_disk_loss as spec
+from quorate.models.paxos.multi import Accept
+from quorate.runtime.storage import MemoryLog
+
 from ... import multi_paxos as core
 from ..adapter import LEADERS, MultiPaxosSession
 from .cluster import MultiPaxosCluster

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ....harness import sessions
-from ....models.paxos.multi_repeats import MultiPaxosRepeats
+from quorate.harness import sessions
+from quorate.models.paxos.multi_repeats import MultiPaxosRepeats
+
 from ..adapter import MultiPaxosSession
 from .cluster import MultiPaxosCluster
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from ....harness.log_map import Line, LogMap, Numbered, consistent_cut
-from ....runtime.event_log import distinct_runs
-from ....traces.trace import Setting
+from quorate.harness.log_map import Line, LogMap, Numbered, consistent_cut
+from quorate.runtime.event_log import distinct_runs
+from quorate.traces.trace import Setting
 
 _BALLOTS = 4  # the most that the spec takes
 _Ballot = tuple[int, str]

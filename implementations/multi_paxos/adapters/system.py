@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.paxos import multi_system as spec
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.paxos import multi_system as spec
+
 from ... import multi_paxos as core
 from ..adapter import LEADERS, MultiPaxosSession
 from .cluster import MultiPaxosCluster

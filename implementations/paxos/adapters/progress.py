@@ -7,9 +7,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.paxos import progress as spec
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.paxos import progress as spec
+
 from ... import paxos as core
 from .system import PaxosCluster, PaxosSession
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.paxos import system as spec
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.paxos import system as spec
+from quorate.runtime.storage import StorageLog
+
 from ... import paxos as core
 
 T = "t"

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ....harness.sessions import NodeUnderTest
-from ....harness.sessions.clients import CounterHistory
+from quorate.harness.sessions import NodeUnderTest
+from quorate.harness.sessions.clients import CounterHistory
+
 from ... import raft as core
 
 

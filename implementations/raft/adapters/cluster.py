@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.traces.trace import Setting
+
 from ... import raft as core
 from ..adapter import RaftSession
 

@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....models.raft import full as spec
-from ....models.raft.reads import ReadMode
+from quorate.harness import sessions
+from quorate.models.raft import full as spec
+from quorate.models.raft.reads import ReadMode
+
 from ... import raft as core
 from ..adapter import RaftSession
 from .cluster import ReconfiguringCluster

@@ -7,13 +7,14 @@ from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.ir.nodes import Kind
-from ....language.values.labels import Label
-from ....models.raft import membership as spec
-from ....models.raft.spec import Entry
-from ....traces.partial_states import IGNORE, Named
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.models.raft import membership as spec
+from quorate.models.raft.spec import Entry
+from quorate.traces.partial_states import IGNORE, Named
+
 from ... import raft as core
 from ..adapter import RaftSession
 from .cluster import ReconfiguringCluster

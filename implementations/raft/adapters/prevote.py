@@ -6,10 +6,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....language import Node
-from ....models.raft import prevote as spec
-from ....models.raft import spec as raft
+from quorate.harness import sessions
+from quorate.language import Node
+from quorate.models.raft import prevote as spec
+from quorate.models.raft import spec as raft
+
 from ... import raft as core
 from ..adapter import RaftSession
 

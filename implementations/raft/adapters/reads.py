@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....models.raft import reads as spec
-from ....traces.partial_states import IGNORE, any_of
+from quorate.harness import sessions
+from quorate.models.raft import reads as spec
+from quorate.traces.partial_states import IGNORE, any_of
+
 from ... import raft as core
 from ..adapter import RaftSession
 

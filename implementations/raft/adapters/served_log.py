@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ....harness.log_map import Line, LogMap, Numbered, consistent_cut
-from ....traces.trace import Setting
+from quorate.harness.log_map import Line, LogMap, Numbered, consistent_cut
+from quorate.traces.trace import Setting
 
 _COMMANDS = 8
 """The number of values for commands, whose checksums are taken modulo this."""

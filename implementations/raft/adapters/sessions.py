@@ -6,8 +6,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....models.raft import sessions as spec
+from quorate.harness import sessions
+from quorate.models.raft import sessions as spec
+
 from ... import raft as core
 from ..adapter import RaftSession
 

@@ -7,10 +7,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, get_args
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.raft import snapshots as spec
-from ....models.raft import spec as raft
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.raft import snapshots as spec
+from quorate.models.raft import spec as raft
+
 from ... import raft as core
 from ..adapter import RaftSession
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....models.raft.election import Vote
-from ....models.raft.election_proof import RaftVotes
+from quorate.harness import sessions
+from quorate.models.raft.election import Vote
+from quorate.models.raft.election_proof import RaftVotes
+
 from ... import raft as core
 from ..adapter import RaftSession
 

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from ....runtime.contract import RemoteError
+from quorate.runtime.contract import RemoteError
+
 from ..messages import (
     AppendEntries,
     AppendEntriesReply,

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ....runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
+
 from ..configuration import Configuration
 from ..events import AddServer, Reconfigure, RemoveServer
 from ..options import MembershipMode

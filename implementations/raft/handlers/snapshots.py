@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ....runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
+
 from ..effects import Restore
 from ..log import RaftLog
 from ..messages import Command, InstallSnapshot, InstallSnapshotReply, Snapshot

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ....runtime.contract import LocalError
+from quorate.runtime.contract import LocalError
+
 from ..events import RaftTimer
 from ..messages import TimeoutNow
 from ..server import RaftState

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import Control, StepRefused
-from ....runtime.contract import LocalError, Received, Send, TimedOut
+from quorate.harness import Control, StepRefused
+from quorate.runtime.contract import LocalError, Received, Send, TimedOut
+
 from ..chord_peer import ChordPeer, ChordTimer, Found, Join
 
 

@@ -6,13 +6,14 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....harness.sessions.networks import Envelope, StepArguments
-from ....harness.sessions.vocabulary import Action
-from ....models.sharding import chord_system as spec
-from ....runtime.contract import Received, Send, SetTimer
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.harness.sessions.networks import Envelope, StepArguments
+from quorate.harness.sessions.vocabulary import Action
+from quorate.models.sharding import chord_system as spec
+from quorate.runtime.contract import Received, Send, SetTimer
+from quorate.traces.trace import Setting
+
 from ..chord import ChordMember
 from ..chord_peer import Answer, ChordPeer, ChordTimer, Found, Join, Query
 from .chord import pointers_of

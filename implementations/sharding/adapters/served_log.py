@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import factorial, lcm
 
-from ....harness.log_map import Line
-from ....harness.sessions.served_logs import ServedLogMap, busiest
+from quorate.harness.log_map import Line
+from quorate.harness.sessions.served_logs import ServedLogMap, busiest
+
 from ..tokens import TokenPlacement
 
 _DELIVERIES = {

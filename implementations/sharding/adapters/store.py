@@ -8,14 +8,15 @@ from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....harness.sessions.clients import ClientHistory
-from ....models.sharding import store_messages as spec
-from ....models.sharding.store import ShardedStore
-from ....runtime.contract import Received, Start
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.harness.sessions.clients import ClientHistory
+from quorate.models.sharding import store_messages as spec
+from quorate.models.sharding.store import ShardedStore
+from quorate.runtime.contract import Received, Start
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ..directory import ShardDirectory
 from ..ring import CIRCLE, Ring
 from ..store import StoreNode

@@ -6,10 +6,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.ir.nodes import Kind
-from ....models.atomic_commit import three_phase_late as spec
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.ir.nodes import Kind
+from quorate.models.atomic_commit import three_phase_late as spec
+
 from .. import quorum as core
 from .. import quorum_messages as wire
 from .quorum import QuorumSites, T, last_record

@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Any, TypeVar
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.atomic_commit import three_phase_quorum as spec
-from ....runtime.storage import MemoryLog, StorageLog
-from ....traces.partial_states import IGNORE
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.atomic_commit import three_phase_quorum as spec
+from quorate.runtime.storage import MemoryLog, StorageLog
+from quorate.traces.partial_states import IGNORE
+
 from .. import AskVote, Decide, Notify, Vote, VoteCast
 from .. import quorum as core
 from .. import quorum_messages as wire

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.ir.nodes import Kind
-from ....models.atomic_commit import three_phase_system as spec
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.ir.nodes import Kind
+from quorate.models.atomic_commit import three_phase_system as spec
+from quorate.runtime.storage import StorageLog
+
 from ... import three_phase_commit as core
 from ..coordinator import decision_of
 

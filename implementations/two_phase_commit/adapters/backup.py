@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.atomic_commit import two_phase_backup as spec
-from ....models.atomic_commit.two_phase_system import Decision
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.atomic_commit import two_phase_backup as spec
+from quorate.models.atomic_commit.two_phase_system import Decision
+from quorate.runtime.storage import StorageLog
+
 from ... import two_phase_commit as core
 from .system import OUTCOMES, VOCABULARY, C, T, TwoPhaseCommitSession
 

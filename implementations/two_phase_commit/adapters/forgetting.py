@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....language.ir.nodes import Kind
-from ....models.atomic_commit import two_phase_forgetting as spec
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.language.ir.nodes import Kind
+from quorate.models.atomic_commit import two_phase_forgetting as spec
+from quorate.runtime.storage import StorageLog
+
 from ... import two_phase_commit as core
 from .system import CAST, VOCABULARY, C, T, TwoPhaseCommitSession, called, known
 

@@ -6,8 +6,9 @@ import dataclasses
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....models.atomic_commit.two_phase_mapped import TwoPhaseCommitMapped
+from quorate.harness import sessions
+from quorate.models.atomic_commit.two_phase_mapped import TwoPhaseCommitMapped
+
 from .system import VOCABULARY, C, TwoPhaseCommitSession, known
 
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....language.ir.nodes import Kind
-from ....models.atomic_commit import two_phase_system as spec
-from ....runtime.storage import StorageLog
+from quorate.harness import sessions
+from quorate.language.ir.nodes import Kind
+from quorate.models.atomic_commit import two_phase_system as spec
+from quorate.runtime.storage import StorageLog
+
 from ... import two_phase_commit as core
 
 T = "t"  # the only transaction

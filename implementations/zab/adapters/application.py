@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ....harness import sessions
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ... import zab as core
 from ..disk import last_zxid
 from ..messages import Entry

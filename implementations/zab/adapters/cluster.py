@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....models.zab.spec import Zab
-from ....runtime.storage import StorageLog
-from ....traces.trace import Setting
+from quorate.harness import sessions
+from quorate.models.zab.spec import Zab
+from quorate.runtime.storage import StorageLog
+from quorate.traces.trace import Setting
+
 from ... import zab as core
 from .application import BroadcastSession
 

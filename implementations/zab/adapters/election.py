@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....harness import sessions
-from ....harness.adapter import StepRefused
-from ....models.zab.election import Election
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.models.zab.election import Election
+
 from ... import zab as core
 from .application import options_of
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....harness.log_map import Line, LogMap, Numbered, consistent_cut
-from ....traces.trace import Setting
+from quorate.harness.log_map import Line, LogMap, Numbered, consistent_cut
+from quorate.traces.trace import Setting
 
 _ACTIONS = {
     "Start": "restart",

@@ -2,8 +2,9 @@
 
 from dataclasses import replace
 
-from ....harness import sessions
-from ....models.zab.zookeeper import ZooKeeper
+from quorate.harness import sessions
+from quorate.models.zab.zookeeper import ZooKeeper
+
 from ..adapter import ZabSession
 from .cluster import ZabCluster
 

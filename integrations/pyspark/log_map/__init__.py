@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ....harness import LogMap
+from quorate.harness import LogMap
+
 from .single_job import read
 from .steps import survey
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from ....harness.log_map import Line, Numbered
+from quorate.harness.log_map import Line, Numbered
+
 from .stages import StageInfo, natural
 
 _REASONS = {

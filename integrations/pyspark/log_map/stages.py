@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 
-from ....harness.log_map import Line
+from quorate.harness.log_map import Line
 
 
 @dataclass(eq=False)

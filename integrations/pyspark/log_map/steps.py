@@ -6,8 +6,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ....harness.log_map import Line, Numbered
-from ....traces.trace import Setting
+from quorate.harness.log_map import Line, Numbered
+from quorate.traces.trace import Setting
+
 from .events import (
     Event,
     ExecutorEvent,

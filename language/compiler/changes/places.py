@@ -5,7 +5,8 @@ from __future__ import annotations
 import ast
 from dataclasses import replace
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...base.diagnostics import Code
 from ...evaluation.traps import place_name
 from ...ir import dicts, nodes, types

@@ -16,7 +16,8 @@ from itertools import count
 from types import CodeType
 from typing import Any, ClassVar, NoReturn
 
-from ....support.annotations import type_parameters
+from quorate.support.annotations import type_parameters
+
 from ...base.diagnostics import Code, DefinitionAdvice, DiagnosticSink
 from ...declare.computed import ComputedDefault
 from ...declare.members import AnnotationError, evaluated

@@ -9,7 +9,8 @@ import sys
 from enum import Flag
 from typing import Any, NoReturn
 
-from ....support.annotations import annotations_of
+from quorate.support.annotations import annotations_of
+
 from ...base.diagnostics import REDEFINE, Code, DefinitionAdvice
 from ...base.origin import LANGUAGE_PACKAGE
 from ...declare.records import own_method

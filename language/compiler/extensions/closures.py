@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from types import CellType, CodeType, FunctionType
 from typing import Any, TypeVar
 
-from ....support.annotations import type_parameters
+from quorate.support.annotations import type_parameters
+
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Stmt
 from ...syntax import imports

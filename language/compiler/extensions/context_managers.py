@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator
 from itertools import takewhile
 from typing import Any
 
-from ....support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ...syntax import imports, rewrites, wrappers
 from ...syntax.facts import SyntaxFact
 from ...syntax.forms import keep_text

@@ -9,7 +9,8 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from ....support.annotations import signature_of
+from quorate.support.annotations import signature_of
+
 from ...base.diagnostics import Code, DiagnosticSink
 from ...ir.analysis.guarded_parameters import parameter_of
 from ...ir.dicts import is_needed

@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property, lru_cache, partial
 from typing import Any
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...cpython.declared_types import DeclaredCollection, DeclaredMap
 from ...cpython.library import is_frozen
 from ...cpython.views import object_view

@@ -8,9 +8,10 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any
 
-from ....support.annotations import signature_of
-from ....support.errors import UsageError
-from ....support.suggestions import brief, unknown
+from quorate.support.annotations import signature_of
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, unknown
+
 from ...base.diagnostics import SpecErrors
 from ...base.failures import ActionDisabled
 from ...base.kinds import Durability, PropertyKind

@@ -6,7 +6,8 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from ....support.annotations import annotations_of, signature_of
+from quorate.support.annotations import annotations_of, signature_of
+
 from ...base.sources import own_names
 from ...cpython.program import SpecProgram
 from ...declare.code_rules import rule_mark

@@ -10,7 +10,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any
 
-from ....support.suggestions import brief, suggestion
+from quorate.support.suggestions import brief, suggestion
+
 from ...cpython.declared_types import DeclaredInt
 from ...runtime.collections import Nodes
 from ...values.core import Node, Text, Value, singular

@@ -8,7 +8,8 @@ from itertools import chain, compress
 from operator import is_not, itemgetter
 from typing import Any
 
-from ....support.limits import allow_interruption
+from quorate.support.limits import allow_interruption
+
 from ..core import terms
 from ..core.specification import ConfiguredModule
 from ..core.terms import Name, Term

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from typing import Any
 
-from ....support.system import resident_memory
+from quorate.support.system import resident_memory
 
 _FRAME_LIMITS = (4_000, 8_000, 16_000, 32_000, 64_000, 128_000)
 """A level of recursion in a module takes one to five Python frames."""

@@ -7,7 +7,8 @@ import textwrap
 from itertools import takewhile
 from pathlib import Path
 
-from ....support.files import lines_of
+from quorate.support.files import lines_of
+
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import SourceSpan
 from ..modules.finding import text_of

@@ -7,7 +7,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Generic, TypeVar
 
-from ....support.errors import UsageError
+from quorate.support.errors import UsageError
+
 from ...base.diagnostics import DiagnosticSink, SpecErrors
 from ...base.kinds import PropertyKind
 from ...inspection import MutantName, premise_name

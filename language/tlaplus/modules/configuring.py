@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ....support.suggestions import brief, suggestion
+from quorate.support.suggestions import brief, suggestion
+
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ..core import terms
 from ..core.terms import Definition, Name, Term

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import assert_never
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import SourceSpan
 from ..core import terms

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from ....support.suggestions import brief, suggestion
+from quorate.support.suggestions import brief, suggestion
+
 from ...base.diagnostics import Code, Diagnostic
 from ..library.index import module_paths
 from ..syntax import tree

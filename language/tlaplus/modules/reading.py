@@ -8,7 +8,8 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from pathlib import Path
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...base.diagnostics import Code, SpecErrors
 from ..core.order import ValueOrder
 from ..core.specification import ConfiguredModule

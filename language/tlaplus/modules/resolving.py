@@ -7,7 +7,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ...base.kinds import SourceSpan
 from ..core import terms

@@ -6,7 +6,8 @@ import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ....support.suggestions import suggestion
+from quorate.support.suggestions import suggestion
+
 from ...base.kinds import SourceSpan
 from ..core.values import FALSE, TRUE, ModelValue, Value
 from .cursor import TokenCursor

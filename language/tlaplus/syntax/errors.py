@@ -7,7 +7,8 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ....support.suggestions import brief
+from quorate.support.suggestions import brief
+
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ...base.kinds import SourceSpan
 

@@ -6,23 +6,24 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from .....harness.adapter import Adapter, Control
-from .....harness.lockstep.derived import ShownStep, truth_by_history
-from .....harness.lockstep.session_run import (
+from quorate.harness.adapter import Adapter, Control
+from quorate.harness.lockstep.derived import ShownStep, truth_by_history
+from quorate.harness.lockstep.session_run import (
     UNAIMED,
     InlineExecutor,
     ReplayStopped,
     SessionRun,
     with_strings,
 )
-from .....language.base.kinds import TrapKind
-from .....language.guards import Guard
-from .....language.instance import Instance
-from .....language.values.core import Value
-from .....support.errors import UsageError
-from .....traces.differences import changed_values, state_differences, visible_variables
-from .....traces.partial_states import IGNORE, Named
-from .....traces.trace import Outcome, stored
+from quorate.language.base.kinds import TrapKind
+from quorate.language.guards import Guard
+from quorate.language.instance import Instance
+from quorate.language.values.core import Value
+from quorate.support.errors import UsageError
+from quorate.traces.differences import changed_values, state_differences, visible_variables
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Outcome, stored
+
 from ...judge.messages import only_lacks
 from .graph import ASSERTION, BrokenClaim, Edge, Observation, Reaction, UnguardedGraph
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from .....language.base.kinds import Kind
-from .....language.instance import Instance
-from .....support.omissions import OmissionKind
-from .....support.plurals import counted
-from .....traces.differences import state_differences
-from .....traces.trace import Outcome, Trace, TraceMeta, stored
+from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.differences import state_differences
+from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
+
 from ..result import Divergence, DivergenceGroup, MissingGuard
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph

@@ -8,13 +8,13 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cache
 
-from .....language.instance import Instance
-from .....language.ir.capacity import OutOfCapacity
-from .....language.ir.types import Type
-from .....language.values.core import State, Value
-from .....language.values.labels import Label
-from .....traces.itf.values import ValueCodec
-from .....traces.trace import TraceError
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.ir.types import Type
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label
+from quorate.traces.itf.values import ValueCodec
+from quorate.traces.trace import TraceError
 
 
 class InstanceForms:

@@ -12,11 +12,12 @@ from enum import Enum
 from itertools import count, islice
 from typing import NamedTuple
 
-from .....language.base.kinds import TrapKind
-from .....language.guards import Guard, UnguardedSemantics, UnguardedStep
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap, Trapped
-from .....traces.partial_states import Named
+from quorate.language.base.kinds import TrapKind
+from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.partial_states import Named
+
 from .forms import InstanceForms
 from .rule import GuardRule
 

@@ -6,15 +6,16 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
-from .....harness.assumptions import Assumptions, TrustedGuard
-from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.lockstep.torn_steps import NETWORK_NAME
-from .....language.base.kinds import Kind
-from .....language.bound_parameters import size_attributes
-from .....language.guards import Guard, UnguardedStep
-from .....language.values.core import State, Value
-from .....language.values.labels import Trap
-from ....specs.explorer.queries.graph import StateGraph
+from quorate.checkers.specs.explorer.queries.graph import StateGraph
+from quorate.harness.assumptions import Assumptions, TrustedGuard
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.torn_steps import NETWORK_NAME
+from quorate.language.base.kinds import Kind
+from quorate.language.bound_parameters import size_attributes
+from quorate.language.guards import Guard, UnguardedStep
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Trap
+
 from ..roles.downtime import Downtime
 from ..roles.network import ROUTING_FIELDS, Network, taken_out
 from ..roles.sample import labels_by_action, sampled_steps

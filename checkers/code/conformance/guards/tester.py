@@ -18,19 +18,20 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import chain, zip_longest
 
-from .....harness import outside
-from .....harness.adapter import Adapter
-from .....harness.assumptions import Assumptions
-from .....harness.coroutines import strict_awaiting
-from .....harness.lockstep.session_run import ReplayStopped, call_limit
-from .....language.guards import Guard
-from .....language.observable import unguarded
-from .....support.errors import UsageError
-from .....support.limits import Deadline, LimitReached
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from .....traces.formatting import step_text
-from ....specs.explorer.queries.graph import StateGraph
+from quorate.checkers.specs.explorer.queries.graph import StateGraph
+from quorate.harness import outside
+from quorate.harness.adapter import Adapter
+from quorate.harness.assumptions import Assumptions
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.session_run import ReplayStopped, call_limit
+from quorate.language.guards import Guard
+from quorate.language.observable import unguarded
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.formatting import step_text
+
 from ...stages import CampaignCounts
 from ..engine import ConformanceOptions
 from ..result import DivergenceGroup

@@ -11,9 +11,10 @@ from dataclasses import dataclass, field
 from itertools import cycle, islice
 from typing import Any, NamedTuple
 
-from .....language.values.core import State
-from .....language.values.labels import Label
-from .....support.limits import NO_DEADLINE, Deadline
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.limits import NO_DEADLINE, Deadline
+
 from .steppers import Move, NativeStepper, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01

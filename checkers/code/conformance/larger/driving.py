@@ -9,10 +9,10 @@ from functools import partial
 from operator import methodcaller
 from typing import NamedTuple, Protocol
 
-from .....harness.adapter import Adapter
-from .....harness.lockstep.coverage import ComparedVariableCounts
-from .....harness.lockstep.results import SpecResults
-from .....harness.lockstep.session_run import (
+from quorate.harness.adapter import Adapter
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.results import SpecResults
+from quorate.harness.lockstep.session_run import (
     InlineExecutor,
     ReplayStopped,
     SessionRun,
@@ -20,16 +20,17 @@ from .....harness.lockstep.session_run import (
     is_passive,
     with_strings,
 )
-from .....harness.lockstep.torn_steps import ends_after_crash
-from .....language.instance import Instance
-from .....language.ir.nodes import Kind
-from .....language.retries import AutoCapacityEvaluator
-from .....language.values.core import State
-from .....language.values.labels import Label, Transition, Trap
-from .....support.limits import Deadline, LimitReached
-from .....support.plurals import counted
-from .....traces.partial_states import Named
-from .....traces.trace import Outcome
+from quorate.harness.lockstep.torn_steps import ends_after_crash
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.plurals import counted
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome
+
 from ..result import Divergence
 from ..timeouts import StopReason, W, WalkDriver, run_with_timeouts
 from .drawing import SpecRun

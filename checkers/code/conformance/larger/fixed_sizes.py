@@ -7,14 +7,15 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import takewhile
 
-from .....harness.lockstep.coverage import ComparedVariableCounts
-from .....language.declare.computed import parts_of
-from .....language.instance import Instance
-from .....language.ir.nodes import Kind
-from .....language.retries import AutoCapacityEvaluator, with_capacity
-from .....language.values.core import Node, State
-from .....language.values.labels import Transition, Trap
-from .....traces.trace import Outcome, stored
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.language.declare.computed import parts_of
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import AutoCapacityEvaluator, with_capacity
+from quorate.language.values.core import Node, State
+from quorate.language.values.labels import Transition, Trap
+from quorate.traces.trace import Outcome, stored
+
 from .drawing import RunDrawer, RunPlan, SpecRun
 from .shrinking import FailureShrinker, followed
 from .steppers import InterpretedStepper

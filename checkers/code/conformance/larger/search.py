@@ -10,24 +10,25 @@ from functools import partial
 from itertools import chain, takewhile
 from typing import NamedTuple
 
-from .....harness.adapter import Adapter, Control, KeyedAdapter
-from .....harness.coroutines import strict_awaiting
-from .....harness.lockstep.coverage import ComparedVariableCounts
-from .....harness.outside import has_relayed
-from .....language.base.diagnostics import SpecErrors
-from .....language.evaluation.traps import is_limit, unsafe_store
-from .....language.instance import Instance
-from .....language.ir.capacity import CapacityLimitReached, Key
-from .....language.ir.nodes import Kind
-from .....language.retries import with_capacity
-from .....language.values.labels import Trap
-from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
-from .....support.omissions import INTERRUPTION, Omission, OmissionKind
-from .....support.plurals import counted
-from .....traces.formatting import step_text
-from .....traces.trace import Outcome, Trace, TraceMeta, setting_text
-from ....specs.explorer.states.layout import LayoutError, layout_of
-from ....specs.second_opinion.aliasing import may_differ
+from quorate.checkers.specs.explorer.states.layout import LayoutError, layout_of
+from quorate.checkers.specs.second_opinion.aliasing import may_differ
+from quorate.harness.adapter import Adapter, Control, KeyedAdapter
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.outside import has_relayed
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.traps import is_limit, unsafe_store
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached, Key
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import with_capacity
+from quorate.language.values.labels import Trap
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Outcome, Trace, TraceMeta, setting_text
+
 from ..result import DivergenceGroup
 from ..workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans

@@ -10,15 +10,16 @@ from functools import partial
 from itertools import pairwise
 from operator import eq
 
-from .....language.declare.computed import parts_of
-from .....language.instance import Instance
-from .....language.ir.capacity import CapacityLimitReached
-from .....language.retries import with_capacity
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap
-from .....support.limits import Deadline
-from .....support.shrinking import shrink
-from .....traces.differences import differences
+from quorate.language.declare.computed import parts_of
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.language.retries import with_capacity
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.support.limits import Deadline
+from quorate.support.shrinking import shrink
+from quorate.traces.differences import differences
+
 from .drawing import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size

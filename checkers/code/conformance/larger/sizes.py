@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from .....language.base.diagnostics import SpecErrors
-from .....language.bound_parameters import lists_combinations, size_attributes
-from .....language.cpython_fallback import under_cpython
-from .....language.instance import Instance
-from .....support.errors import UsageError
-from .....traces.trace import Setting, stored
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.bound_parameters import lists_combinations, size_attributes
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting, stored
 
 Parameters = Mapping[str, Setting]
 _Instances = dict[frozenset[tuple[str, Setting]], Instance | None]

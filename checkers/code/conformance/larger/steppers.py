@@ -8,16 +8,16 @@ from functools import cache, lru_cache
 from operator import ne
 from typing import Any, NamedTuple, Protocol
 
-from .....language.instance import Instance
-from .....language.ir.bounds import bounds_of
-from .....language.ir.nodes import Property, PropertyKind
-from .....language.outline import semantics_of
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap, Trapped
-from ....errors import InternalDisagreement
-from ....specs.stateful.code import CompiledCodeTrapped
-from ....specs.stateful.instrumentation import with_condition_branches
-from ....specs.stateful.stepper import CompiledStepper
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.specs.stateful.code import CompiledCodeTrapped
+from quorate.checkers.specs.stateful.instrumentation import with_condition_branches
+from quorate.checkers.specs.stateful.stepper import CompiledStepper
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds_of
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.outline import semantics_of
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
 
 
 class SpecFailed(Exception):

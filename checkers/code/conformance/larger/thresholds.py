@@ -8,7 +8,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from .....language.base.sources import module_syntax
+from quorate.language.base.sources import module_syntax
 
 THRESHOLDS = range(4, 65)
 """The usual sizes pass a lower number, and a run that passes a higher one costs too much."""

@@ -13,10 +13,11 @@ and gets no more rules.
 
 from __future__ import annotations
 
-from .....harness.adapter import AnyAdapter
-from .....harness.event_loop.schedule import LOST_ANSWER
-from .....language.instance import Instance
-from .....traces.trace import Trace
+from quorate.harness.adapter import AnyAdapter
+from quorate.harness.event_loop.schedule import LOST_ANSWER
+from quorate.language.instance import Instance
+from quorate.traces.trace import Trace
+
 from .crashes import CrashTester
 from .lost_answers import LostAnswerTester
 from .runner import CaseRunner

@@ -8,20 +8,20 @@ from functools import lru_cache
 from operator import methodcaller
 from typing import NamedTuple
 
-from .....harness.event_loop.moments import REQUESTS
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.schedule import CRASH
-from .....harness.history import History
-from .....language.instance import Instance
-from .....language.ir.nodes import Kind
-from .....language.retries import AutoCapacityEvaluator
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap
-from .....traces.display.events import SYSTEM, infer_event
-from .....traces.display.numbered import plain_node
-from .....traces.formatting import show, step_text
-from .....traces.partial_states import Named
-from .....traces.trace import Trace
+from quorate.harness.event_loop.moments import REQUESTS
+from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.schedule import CRASH
+from quorate.harness.history import History
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.traces.display.events import SYSTEM, infer_event
+from quorate.traces.display.numbered import plain_node
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Trace
 
 Lanes = tuple[tuple[Label, ...], ...]
 IN_TURN = "requests in turn"

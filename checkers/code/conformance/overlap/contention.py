@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from .....harness.event_loop.servers.connections import LogEntry
-from .....harness.history import Contention, Event, SeveralCommits
+from quorate.harness.event_loop.servers.connections import LogEntry
+from quorate.harness.history import Contention, Event, SeveralCommits
+
 from .cases import Lanes
 from .runner import lane_name
 

@@ -9,20 +9,21 @@ from functools import partial
 from itertools import count
 from typing import NamedTuple
 
-from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
-from .....harness.event_loop.resources import Moment, PointKind
-from .....harness.event_loop.schedule import CANCEL, CRASH
-from .....harness.event_loop.scheduler import AbortKind, AbortReason
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.history import Event, History
-from .....harness.outside import has_relayed
-from .....language.values.core import Node
-from .....support.limits import NO_DEADLINE, Deadline
-from .....support.omissions import Omission, OmissionKind
-from .....traces.differences import state_differences
-from .....traces.display.glossary import roles_of
-from .....traces.formatting import show, step_text
-from .....traces.trace import Trace
+from quorate.harness.adapter import CancellableAdapter, StepRefused, is_trusted
+from quorate.harness.event_loop.resources import Moment, PointKind
+from quorate.harness.event_loop.schedule import CANCEL, CRASH
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.history import Event, History
+from quorate.harness.outside import has_relayed
+from quorate.language.values.core import Node
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import state_differences
+from quorate.traces.display.glossary import roles_of
+from quorate.traces.formatting import show, step_text
+from quorate.traces.trace import Trace
+
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
 from ...stages import CRASHES

@@ -10,17 +10,18 @@ from contextlib import ExitStack, nullcontext
 from types import FrameType
 from typing import Any, NamedTuple
 
-from .....harness.adapter import NondeterministicStep
-from .....harness.event_loop.frames import program_frames, program_lines
-from .....harness.event_loop.hosts import running_actor
-from .....harness.event_loop.resources import Moment, Point
-from .....harness.event_loop.schedule import CRASH
-from .....harness.event_loop.scheduler import TaskGroup
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threaded.threads import ScheduledThread, current_group
-from .....harness.history import CallerVariables
-from .....harness.user_errors import is_adapters_frame, is_foreign
-from .....support.omissions import Omission
+from quorate.harness.adapter import NondeterministicStep
+from quorate.harness.event_loop.frames import program_frames, program_lines
+from quorate.harness.event_loop.hosts import running_actor
+from quorate.harness.event_loop.resources import Moment, Point
+from quorate.harness.event_loop.schedule import CRASH
+from quorate.harness.event_loop.scheduler import TaskGroup
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
+from quorate.harness.history import CallerVariables
+from quorate.harness.user_errors import is_adapters_frame, is_foreign
+from quorate.support.omissions import Omission
+
 from .cases import OverlapCase, OverlappingStep
 from .points import CrashPoints
 from .probes import (

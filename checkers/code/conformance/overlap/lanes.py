@@ -10,13 +10,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from .....harness.adapter import NondeterministicStep, StepRefused
-from .....harness.event_loop.moments import StepMoments
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.scheduler import AbortKind, AbortReason
-from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
-from .....harness.event_loop.threaded.threads import actor
-from .....harness.history import (
+from quorate.harness.adapter import NondeterministicStep, StepRefused
+from quorate.harness.event_loop.moments import StepMoments
+from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.harness.event_loop.sessions import LATE, SessionDriver, process_name
+from quorate.harness.event_loop.threaded.threads import actor
+from quorate.harness.history import (
     Answer,
     Call,
     Contention,
@@ -25,16 +25,17 @@ from .....harness.history import (
     ProcessesEnd,
     Refusal,
 )
-from .....harness.lockstep.session_run import is_passive
-from .....harness.outside import note_omission
-from .....harness.user_errors import raised_by_code
-from .....language.declare.processes import move_of
-from .....language.values.core import State
-from .....language.values.labels import Label
-from .....support.omissions import OmissionKind
-from .....traces.differences import state_differences
-from .....traces.formatting import show, step_text
-from .....traces.partial_states import Named
+from quorate.harness.lockstep.session_run import is_passive
+from quorate.harness.outside import note_omission
+from quorate.harness.user_errors import raised_by_code
+from quorate.language.declare.processes import move_of
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import Named
+
 from ...judge import Judgement
 from .cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from .contention import facts_of, remedy

@@ -11,25 +11,26 @@ import asyncio
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from .....harness.adapter import NondeterministicStep
-from .....harness.event_loop.hosts import running_actor
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.schedule import LOST_ANSWER, ScheduleDecision
-from .....harness.event_loop.scheduler import AbortKind, AbortReason, HostDied
-from .....harness.event_loop.servers.connections import SERVERS, RoundTrip, ServerConnection
-from .....harness.event_loop.servers.faults import watch_for_repeat
-from .....harness.event_loop.servers.senders import Sender
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.history import Answer, Call, CallerVariables, Fault, History, Observation
-from .....harness.user_errors import error_line, is_adapters_frame
-from .....language.ir.nodes import Kind
-from .....language.values.core import Node
-from .....support.limits import NO_DEADLINE, Deadline
-from .....support.omissions import Omission, OmissionKind
-from .....traces.differences import state_differences
-from .....traces.formatting import show, step_text
-from .....traces.partial_states import IGNORE, Named
-from .....traces.trace import Trace
+from quorate.harness.adapter import NondeterministicStep
+from quorate.harness.event_loop.hosts import running_actor
+from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.schedule import LOST_ANSWER, ScheduleDecision
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, HostDied
+from quorate.harness.event_loop.servers.connections import SERVERS, RoundTrip, ServerConnection
+from quorate.harness.event_loop.servers.faults import watch_for_repeat
+from quorate.harness.event_loop.servers.senders import Sender
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Observation
+from quorate.harness.user_errors import error_line, is_adapters_frame
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Node
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import state_differences
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Trace
+
 from ...interleaving import Interleaving
 from ..graph import SpecGraph
 from ..result import DivergenceGroup

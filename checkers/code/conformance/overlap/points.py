@@ -13,16 +13,16 @@ from contextlib import contextmanager
 from contextvars import Context
 from functools import partial
 
-from .....harness.event_loop.files import FILES
-from .....harness.event_loop.frames import program_frames
-from .....harness.event_loop.hosts import running_actor
-from .....harness.event_loop.resources import Moment, Point
-from .....harness.event_loop.scheduler import HostDied, TaskGroup
-from .....harness.event_loop.servers.connections import SERVERS
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threaded.threads import current_group
-from .....harness.user_errors import is_adapters_frame
-from .....traces.partial_states import Named
+from quorate.harness.event_loop.files import FILES
+from quorate.harness.event_loop.frames import program_frames
+from quorate.harness.event_loop.hosts import running_actor
+from quorate.harness.event_loop.resources import Moment, Point
+from quorate.harness.event_loop.scheduler import HostDied, TaskGroup
+from quorate.harness.event_loop.servers.connections import SERVERS
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.threaded.threads import current_group
+from quorate.harness.user_errors import is_adapters_frame
+from quorate.traces.partial_states import Named
 
 MOST = 40
 """The points of each resource that are tried in one step."""

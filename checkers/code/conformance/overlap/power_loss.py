@@ -9,13 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple, Self
 
-from .....harness.adapter import NondeterministicStep
-from .....harness.event_loop.disk import Place
-from .....harness.event_loop.files import FILES
-from .....harness.event_loop.resources import Moment, Point
-from .....harness.event_loop.scheduler import TaskGroup
-from .....harness.event_loop.sessions import SessionDriver
-from .....support.omissions import Omission, OmissionKind
+from quorate.harness.adapter import NondeterministicStep
+from quorate.harness.event_loop.disk import Place
+from quorate.harness.event_loop.files import FILES
+from quorate.harness.event_loop.resources import Moment, Point
+from quorate.harness.event_loop.scheduler import TaskGroup
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.support.omissions import Omission, OmissionKind
+
 from .points import MOST, CrashPoints
 from .runner import LoneStep
 

@@ -12,8 +12,9 @@ from enum import IntEnum
 from operator import itemgetter
 from typing import TypeVar
 
-from .....harness.event_loop.moments import REQUESTS
-from .....harness.event_loop.resources import Moment
+from quorate.harness.event_loop.moments import REQUESTS
+from quorate.harness.event_loop.resources import Moment
+
 from .cases import IN_TURN, OverlapCase
 from .probes import StepMoment, with_commits
 from .states import SampledStep, call_of

@@ -13,16 +13,17 @@ from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple
 
-from .....harness.event_loop.frames import innermost_line, is_database_frame, program_lines
-from .....harness.event_loop.moments import COMMITTED, REQUESTS
-from .....harness.event_loop.resources import Moment, Point, PointKind
-from .....harness.event_loop.servers.connections import SERVERS
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threaded import threads
-from .....harness.history import CallerVariables
-from .....harness.lockstep.line_tracing import projection_now
-from .....harness.user_errors import is_own
-from .....traces.partial_states import Named
+from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
+from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
+from quorate.harness.event_loop.resources import Moment, Point, PointKind
+from quorate.harness.event_loop.servers.connections import SERVERS
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.threaded import threads
+from quorate.harness.history import CallerVariables
+from quorate.harness.lockstep.line_tracing import projection_now
+from quorate.harness.user_errors import is_own
+from quorate.traces.partial_states import Named
+
 from .power_loss import OwnedFiles
 from .runner import LoneStep
 

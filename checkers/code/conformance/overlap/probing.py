@@ -18,24 +18,25 @@ from itertools import filterfalse
 from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
-from .....harness.adapter import StepRefused
-from .....harness.event_loop.frames import is_database_frame
-from .....harness.event_loop.hosts import running_actor
-from .....harness.event_loop.resources import Moment, Point
-from .....harness.event_loop.schedule import CRASH
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threaded import threads
-from .....harness.history import CallerVariables
-from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.outside import note_omission
-from .....harness.servers.protocols import is_database_library
-from .....harness.user_errors import is_adapters_module, is_foreign, is_own
-from .....language.base.sources import module_file
-from .....language.ir.nodes import Kind
-from .....support.omissions import OmissionKind
-from .....traces.differences import state_differences
-from .....traces.display.events import SYSTEM
-from .....traces.formatting import show
+from quorate.harness.adapter import StepRefused
+from quorate.harness.event_loop.frames import is_database_frame
+from quorate.harness.event_loop.hosts import running_actor
+from quorate.harness.event_loop.resources import Moment, Point
+from quorate.harness.event_loop.schedule import CRASH
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.threaded import threads
+from quorate.harness.history import CallerVariables
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.outside import note_omission
+from quorate.harness.servers.protocols import is_database_library
+from quorate.harness.user_errors import is_adapters_module, is_foreign, is_own
+from quorate.language.base.sources import module_file
+from quorate.language.ir.nodes import Kind
+from quorate.support.omissions import OmissionKind
+from quorate.traces.differences import state_differences
+from quorate.traces.display.events import SYSTEM
+from quorate.traces.formatting import show
+
 from .cases import OverlapCase, OverlappingStep, client
 from .power_loss import FileUse, OwnedFiles
 from .probes import (

@@ -14,7 +14,7 @@ from functools import partial
 from itertools import count, takewhile
 from typing import Any, TypeVar, cast
 
-from .....harness.adapter import (
+from quorate.harness.adapter import (
     AnyAdapter,
     ConcurrentAdapter,
     NondeterministicStep,
@@ -23,38 +23,39 @@ from .....harness.adapter import (
     is_threaded,
     loses_power,
 )
-from .....harness.event_loop.intercepting import (
+from quorate.harness.event_loop.intercepting import (
     intercepting,
     number_newer_classes,
     wrap_all_locks,
     wrap_all_locks_once,
 )
-from .....harness.event_loop.loop import SimulatedLoop
-from .....harness.event_loop.moments import StepMoments
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.schedule import CRASH, Schedule
-from .....harness.event_loop.scheduler import (
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.moments import StepMoments
+from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.schedule import CRASH, Schedule
+from quorate.harness.event_loop.scheduler import (
     UNNAMED,
     AbortKind,
     AbortReason,
     DelayChooser,
     PendingEvent,
 )
-from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
-from .....harness.history import History, Observation
-from .....harness.outside import has_relayed
-from .....harness.servers.protocols import DATABASE_LIBRARIES
-from .....language.instance import Instance
-from .....language.ir.nodes import Kind
-from .....language.observable import observable
-from .....language.values.labels import Label
-from .....support.limits import NO_DEADLINE, Deadline
-from .....support.processes import ProcessPool
-from .....support.shrinking import shrink
-from .....traces.differences import FieldDiff
-from .....traces.display.events import SYSTEM
-from .....traces.partial_states import IGNORE, Named
-from .....traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
+from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
+from quorate.harness.history import History, Observation
+from quorate.harness.outside import has_relayed
+from quorate.harness.servers.protocols import DATABASE_LIBRARIES
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.observable import observable
+from quorate.language.values.labels import Label
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.processes import ProcessPool
+from quorate.support.shrinking import shrink
+from quorate.traces.differences import FieldDiff
+from quorate.traces.display.events import SYSTEM
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
+
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run

@@ -10,21 +10,22 @@ from itertools import chain, islice, repeat
 from random import Random
 from typing import Any, Literal, TypeVar
 
-from .....harness.adapter import is_trusted
-from .....harness.event_loop.moments import REQUESTS
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.scheduler import AbortReason
-from .....harness.event_loop.sessions import SessionDriver
-from .....harness.history import History, Observation
-from .....harness.outside import has_relayed
-from .....language.declare.processes import move_of
-from .....language.ir.nodes import Kind
-from .....language.values.labels import Label
-from .....support.limits import NO_DEADLINE, Deadline
-from .....support.omissions import Omission, OmissionKind
-from .....traces.display.events import SYSTEM
-from .....traces.formatting import step_text
-from .....traces.trace import Trace
+from quorate.harness.adapter import is_trusted
+from quorate.harness.event_loop.moments import REQUESTS
+from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.scheduler import AbortReason
+from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.history import History, Observation
+from quorate.harness.outside import has_relayed
+from quorate.language.declare.processes import move_of
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.display.events import SYSTEM
+from quorate.traces.formatting import step_text
+from quorate.traces.trace import Trace
+
 from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph

@@ -15,15 +15,16 @@ from operator import ne
 from random import Random
 from typing import NamedTuple, TypeVar
 
-from .....harness.event_loop.schedule import CANCEL, CRASH
-from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.lockstep.torn_steps import holds_message
-from .....language.ir.nodes import Kind
-from .....language.values.core import Node, Value
-from .....language.values.labels import Label
-from .....language.values.tla import nodes_of, tla_text
-from .....traces.display.events import SYSTEM, message_of
-from .....traces.formatting import show
+from quorate.harness.event_loop.schedule import CANCEL, CRASH
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.torn_steps import holds_message
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.core import Node, Value
+from quorate.language.values.labels import Label
+from quorate.language.values.tla import nodes_of, tla_text
+from quorate.traces.display.events import SYSTEM, message_of
+from quorate.traces.formatting import show
+
 from .cases import Lanes, OverlapCase, client
 from .priorities import LIVE_READER, pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread

@@ -12,12 +12,13 @@ from typing import NamedTuple, TypeVar
 
 import numpy as np
 
-from .....language.declare.processes import ALL_ENDED, move_of
-from .....language.instance import Instance
-from .....language.ir.nodes import Kind
-from .....language.retries import AutoCapacityEvaluator
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap
+from quorate.language.declare.processes import ALL_ENDED, move_of
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+
 from ..graph import SpecGraph
 from ..larger.drawing import SpecRun
 from ..moves import edge_coverage

@@ -12,14 +12,14 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Protocol
 
-from .....harness.adapter import NondeterministicStep, StepRefused
-from .....harness.event_loop.frames import innermost_line
-from .....harness.event_loop.resources import Moment, Point, PointKind
-from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
-from .....harness.event_loop.scheduler import AbortKind, AbortReason
-from .....harness.event_loop.sessions import SessionDriver, StepBlocked
-from .....harness.event_loop.sqlite_locks import is_locked
-from .....harness.history import (
+from quorate.harness.adapter import NondeterministicStep, StepRefused
+from quorate.harness.event_loop.frames import innermost_line
+from quorate.harness.event_loop.resources import Moment, Point, PointKind
+from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.harness.event_loop.sessions import SessionDriver, StepBlocked
+from quorate.harness.event_loop.sqlite_locks import is_locked
+from quorate.harness.history import (
     Answer,
     Call,
     CallerVariables,
@@ -27,15 +27,16 @@ from .....harness.history import (
     History,
     Reboot,
 )
-from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.servers.protocols import is_database_library
-from .....harness.user_errors import error_line, raised_by_code
-from .....language.ir.nodes import Kind
-from .....language.values.labels import Label
-from .....support.omissions import Omission, OmissionKind
-from .....traces.differences import FieldDiff, state_differences
-from .....traces.formatting import step_text
-from .....traces.partial_states import Named
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.servers.protocols import is_database_library
+from quorate.harness.user_errors import error_line, raised_by_code
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+
 from ...judge import Judgement
 from .cases import OverlapCase, OverlappingStep
 from .contention import facts_of

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable
 from types import CodeType, FrameType
 from typing import NamedTuple
 
-from .....harness.event_loop.resources import Moment
+from quorate.harness.event_loop.resources import Moment
 
 
 class Invocation(NamedTuple):

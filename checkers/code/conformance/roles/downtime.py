@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .....language.base.kinds import Kind
-from .....language.guards import UnguardedStep
-from .....language.values.core import Value
-from .....language.values.labels import Label
-from .....traces.formatting import record_fields
+from quorate.language.base.kinds import Kind
+from quorate.language.guards import UnguardedStep
+from quorate.language.values.core import Value
+from quorate.language.values.labels import Label
+from quorate.traces.formatting import record_fields
+
 from .sample import SampledStep
 
 

@@ -7,15 +7,16 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from .....harness.lockstep.torn_steps import NETWORK_NAME, holds_message
-from .....language.base.kinds import Kind
-from .....language.values.core import State, Value
-from .....language.values.labels import Label
-from .....traces.claims.disabled import FalseGuard
-from .....traces.display.events import message_of
-from .....traces.display.glossary import RECEIVERS
-from .....traces.formatting import is_record, record_fields
-from ....specs.explorer.queries.graph import StateGraph
+from quorate.checkers.specs.explorer.queries.graph import StateGraph
+from quorate.harness.lockstep.torn_steps import NETWORK_NAME, holds_message
+from quorate.language.base.kinds import Kind
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label
+from quorate.traces.claims.disabled import FalseGuard
+from quorate.traces.display.events import message_of
+from quorate.traces.display.glossary import RECEIVERS
+from quorate.traces.formatting import is_record, record_fields
+
 from .sample import SampledStep
 
 ROUTING_FIELDS = frozenset({"type", "kind", "tag", "mtype", *RECEIVERS})

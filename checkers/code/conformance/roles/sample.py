@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .....language.values.core import State
-from .....language.values.labels import Label
-from ....specs.explorer.queries.graph import StateGraph
+from quorate.checkers.specs.explorer.queries.graph import StateGraph
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
 
 _PER_ACTION = 60
 _FIRST_STATES = 2000

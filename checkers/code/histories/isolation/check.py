@@ -9,10 +9,11 @@ from itertools import islice
 from operator import attrgetter
 from typing import Any
 
-from .....support.limits import LimitReached
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from ....result import Verdict
+from quorate.checkers.result import Verdict
+from quorate.support.limits import LimitReached
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
 from ..history import Operation
 from ..limits import HistoryBudget
 from ..signatures import lookalikes

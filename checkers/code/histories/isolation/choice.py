@@ -8,10 +8,11 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from typing import Any
 
-from .....support.errors import UsageError
-from .....support.limits import LimitReached
-from .....support.omissions import OmissionKind
-from ....result import Verdict
+from quorate.checkers.result import Verdict
+from quorate.support.errors import UsageError
+from quorate.support.limits import LimitReached
+from quorate.support.omissions import OmissionKind
+
 from ..differences import steps_or_whole
 from ..history import History, Operation, before, with_positions
 from ..limits import HistoryBudget

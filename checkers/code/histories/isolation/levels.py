@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import Enum, IntEnum
 
-from .....support.suggestions import unknown
+from quorate.support.suggestions import unknown
 
 
 class IsolationLevel(IntEnum):

@@ -7,9 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from ....result import Verdict
+from quorate.checkers.result import Verdict
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
 from ..differences import client
 from ..history import Operation
 from ..result import HistoryResult

@@ -14,7 +14,8 @@ import types
 from collections import defaultdict
 from typing import Any
 
-from .....harness.user_errors import is_own
+from quorate.harness.user_errors import is_own
+
 from .accesses import SIZE, AccessLog
 from .classes import (
     ADAPTERS,

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from .....harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.schedule import Schedule
+
 from ..running import ScheduledRun
 from .operands import can_read_frames
 from .orders import OrderSearch

@@ -6,7 +6,8 @@ import threading
 from collections.abc import Callable
 from types import FrameType
 
-from .....harness.event_loop.threaded.threads import ThreadScheduler, local
+from quorate.harness.event_loop.threaded.threads import ThreadScheduler, local
+
 from . import calls, effects
 from .accesses import AccessLog, NativeWork
 from .events import InterpreterEvents

@@ -12,8 +12,9 @@ from itertools import pairwise
 from types import CodeType, FrameType
 from typing import Any
 
-from .....harness.event_loop.threaded.stepwise import Contender
-from .....harness.user_errors import is_foreign
+from quorate.harness.event_loop.threaded.stepwise import Contender
+from quorate.harness.user_errors import is_foreign
+
 from .accesses import NativeWork
 from .gates import Gate
 from .instructions import Operation, operations_of

@@ -12,7 +12,8 @@ from functools import partial
 from types import CodeType
 from typing import NamedTuple
 
-from .....harness.user_errors import is_foreign
+from quorate.harness.user_errors import is_foreign
+
 from . import calls, effects
 from .accesses import AccessLog
 from .operands import stack_effect, stack_tops

@@ -8,11 +8,12 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 
-from .....harness.event_loop.loop import SimulatedLoop
-from .....harness.event_loop.schedule import SWITCH, Schedule, ScheduleDecision
-from .....harness.event_loop.scheduler import DelayChooser
-from .....harness.event_loop.threaded.stepwise import Contender
-from .....harness.event_loop.threaded.threads import ScheduledThread
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import SWITCH, Schedule, ScheduleDecision
+from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.threaded.stepwise import Contender
+from quorate.harness.event_loop.threaded.threads import ScheduledThread
+
 from .accesses import AccessLog
 from .following import UNREPORTED, CallFollower
 from .frames import RecordedThread

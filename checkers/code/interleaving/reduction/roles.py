@@ -10,7 +10,7 @@ import re
 from enum import Enum, auto
 from types import CodeType
 
-from .....harness.user_errors import is_foreign, is_quorates
+from quorate.harness.user_errors import is_foreign, is_quorates
 
 
 class Role(Enum):

@@ -5,8 +5,9 @@ from __future__ import annotations
 import threading
 from typing import Any
 
-from .....harness.event_loop.set_order import has_number
-from .....harness.event_loop.threaded.threads import ThreadScheduler
+from quorate.harness.event_loop.set_order import has_number
+from quorate.harness.event_loop.threaded.threads import ThreadScheduler
+
 from . import calls
 from .accesses import AccessLog
 from .frames import Call

@@ -1,6 +1,7 @@
 """Judges the states that free nodes report by the claims of a spec."""
 
-from .....language.observable.reported import as_argument
+from quorate.language.observable.reported import as_argument
+
 from .monitor import ClaimMonitor
 
 __all__ = ["ClaimMonitor", "as_argument"]

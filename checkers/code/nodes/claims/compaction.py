@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from .....language.values.core import Value
-from .....language.values.reported import UNKNOWN, Unknown
-from .....language.values.tuples import assembled, field_names, has_fields
+from quorate.language.values.core import Value
+from quorate.language.values.reported import UNKNOWN, Unknown
+from quorate.language.values.tuples import assembled, field_names, has_fields
 
 Elements = tuple[Value, ...]
 

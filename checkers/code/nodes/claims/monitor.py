@@ -4,20 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from .....harness.nodes.events import EventKind, NodeEvent, RecordedEvent
-from .....harness.nodes.options import NodeOptions
-from .....language.base.kinds import Kind
-from .....language.instance import Instance
-from .....language.observable import observable
-from .....language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
-from .....language.observable.reported.history import (
+from quorate.harness.nodes.events import EventKind, NodeEvent, RecordedEvent
+from quorate.harness.nodes.options import NodeOptions
+from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
+from quorate.language.observable.reported.history import (
     ObservedState,
     Occurrence,
     cause_of,
 )
-from .....language.semantics import SAFETY
-from .....support.suggestions import unknown
-from .....traces.partial_states import IGNORE, AnyOf, Named
+from quorate.language.semantics import SAFETY
+from quorate.support.suggestions import unknown
+from quorate.traces.partial_states import IGNORE, AnyOf, Named
+
 from ..layout import ClusterLayout
 from ..results import ClaimCoverage
 from .shares import ClusterShares

@@ -7,14 +7,15 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .....harness.nodes.reports import Compacted, NotDurable
-from .....language.observable.reported.protocol import ReportedSemantics, WrongReport
-from .....language.runtime.frozen import FrozenSeq
-from .....language.values.core import FrozenMap, Node, Value
-from .....language.values.reported import UNKNOWN
-from .....support.errors import UsageError
-from .....support.suggestions import brief, unknown
-from .....traces.partial_states import Named
+from quorate.harness.nodes.reports import Compacted, NotDurable
+from quorate.language.observable.reported.protocol import ReportedSemantics, WrongReport
+from quorate.language.runtime.frozen import FrozenSeq
+from quorate.language.values.core import FrozenMap, Node, Value
+from quorate.language.values.reported import UNKNOWN
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import brief, unknown
+from quorate.traces.partial_states import Named
+
 from .compaction import SequenceArchive
 
 _ABSENT: Any = object()

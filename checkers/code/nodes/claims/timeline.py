@@ -6,15 +6,16 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple
 
-from .....language.observable.reported.history import (
+from quorate.language.observable.reported.history import (
     DerivedHistory,
     Observation,
     ObservedState,
     Occurrence,
 )
-from .....language.observable.reported.protocol import Gap
-from .....language.values.core import Value
-from .....traces.partial_states import Named
+from quorate.language.observable.reported.protocol import Gap
+from quorate.language.values.core import Value
+from quorate.traces.partial_states import Named
+
 from .shares import ClusterShares
 
 _UNCERTAIN = Gap(error="a crash in the middle of an event has hidden which changes were saved")

@@ -7,7 +7,8 @@ that a path depends neither on the number of workers nor on the order of the sea
 
 from __future__ import annotations
 
-from ....errors import InternalDisagreement
+from quorate.checkers.errors import InternalDisagreement
+
 from ..store.interface import StateStore
 from ..threads.workers import Words
 

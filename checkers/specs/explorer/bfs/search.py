@@ -10,11 +10,12 @@ from enum import Enum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from .....support.earlier_arguments import convert_texts, earlier_arguments
-from .....support.errors import UsageError
-from .....support.limits import NO_DEADLINE, Deadline
-from .....support.system import peak_memory
-from ....result import SymmetryObstacle
+from quorate.checkers.result import SymmetryObstacle
+from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.errors import UsageError
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.system import peak_memory
+
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
 from ..store.flat import flat_capacity

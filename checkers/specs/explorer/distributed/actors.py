@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, NamedTuple, Protocol
 
-from .....support.ray.connection import RayConnection, RayNode
+from quorate.support.ray.connection import RayConnection, RayNode
+
 from ..store.interface import StateStoreError
 from .shard import ShardHost, ShardReport
 

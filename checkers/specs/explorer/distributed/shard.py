@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 import zstandard
 
-from .....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .. import control as c
 from ..jit.codegen import FAST, QUICK, linked, object_code
 from ..jit.functions import SpecEntryPoints

@@ -17,9 +17,9 @@ from collections.abc import Iterator
 from importlib import import_module
 from typing import Protocol
 
-from .....support import lifeline
-from .....support.programs import SupervisedProcess
-from .....support.system import usable_cores
+from quorate.support import lifeline
+from quorate.support.programs import SupervisedProcess
+from quorate.support.system import usable_cores
 
 # The other process finds modules where this one does, however this one was started.
 _START = f"""

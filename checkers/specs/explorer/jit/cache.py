@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from .....support.system import cache_home
+from quorate.support.system import cache_home
 
 LIMIT = 512 << 20
 """Bytes of all entries: beyond them, those that were not used for longest go."""

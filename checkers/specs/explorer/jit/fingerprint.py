@@ -11,8 +11,8 @@ from enum import Enum
 from functools import cache
 from typing import Any, get_args
 
-from .....language.ir.nodes import SourceSpan, SpecIR
-from .....language.ir.types import DictType, Type
+from quorate.language.ir.nodes import SourceSpan, SpecIR
+from quorate.language.ir.types import DictType, Type
 
 _TYPES = frozenset((*get_args(Type), DictType))
 _PLAIN = (str, int, type(None))

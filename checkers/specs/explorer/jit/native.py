@@ -40,12 +40,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .....language.ir.bounds import bounds
-from .....language.ir.nodes import SpecIR, TrapKind
-from .....language.values.core import State
-from .....language.values.labels import Trap
-from .....language.values.universe import Universe
-from .....support.installation import ROOT
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.nodes import SpecIR, TrapKind
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
+from quorate.language.values.universe import Universe
+from quorate.support.installation import ROOT
+
 from ..lowering import marks
 from ..lowering.context import TrapTable
 from ..lowering.equivariance import NOTHING_COMPARED, ComparedUnits

@@ -16,7 +16,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from .....support.system import usable_cores
+from quorate.support.system import usable_cores
+
 from ..lowering.llvm_builder import INTRINSICS, SERIAL
 from .background import SubprocessCall
 from .cache import read_sealed, write_sealed

@@ -8,11 +8,12 @@ import math
 import sys
 from dataclasses import replace
 
-from .....language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
-from .....language.ir.nodes import PropertyKind, Variable
-from .....support.limits import Deadline
-from .....support.memory import free_memory
-from ....growing_parts import GrowingPart
+from quorate.checkers.growing_parts import GrowingPart
+from quorate.language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
+from quorate.language.ir.nodes import PropertyKind, Variable
+from quorate.support.limits import Deadline
+from quorate.support.memory import free_memory
+
 from ...growth import limits_of
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
 from ..compiled import CompiledCheck

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from .....language.ir.nodes import Property, PropertyKind
-from .....traces.trace import Trace
-from ....errors import InternalDisagreement
-from ....result import NOT_EXPANDED, PropertyVerdict, unreached
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import NOT_EXPANDED, PropertyVerdict, unreached
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.traces.trace import Trace
+
 from ... import assertions
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit

@@ -6,14 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from .....language.evaluation.evaluator import IREvaluator
-from .....language.evaluation.traps import ASSERTIONS
-from .....language.ir.bounds import bounds_of
-from .....support.memory import size
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from .....support.system import peak_memory
-from ....result import (
+from quorate.checkers.result import (
     CONSTRAINED,
     INTERRUPTED,
     NO_START,
@@ -26,6 +19,14 @@ from ....result import (
     remark_lines,
     searched,
 )
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.ir.bounds import bounds_of
+from quorate.support.memory import size
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+
 from ...growth import limits_of
 from ...string_coverage import untried_strings
 from ..bfs.search import BreadthFirstSearch, SearchEnd

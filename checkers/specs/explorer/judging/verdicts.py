@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from .....traces.trace import Trace
-from ....result import PropertyVerdict, Violation
+from quorate.checkers.result import PropertyVerdict, Violation
+from quorate.traces.trace import Trace
 
 
 @dataclass

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from .....language.base.diagnostics import Code, Diagnostic, SpecErrors
-from .....language.ir.capacity import OutOfCapacity, StringFact
-from .....language.ir.nodes import PropertyKind
-from .....language.ir.walk import parts_of
-from .....traces.claims.verification import trapping_property
-from ....errors import InternalDisagreement
+from quorate.checkers.errors import InternalDisagreement
+from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.ir.capacity import OutOfCapacity, StringFact
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.ir.walk import parts_of
+from quorate.traces.claims.verification import trapping_property
+
 from ... import assertions
 from ..bfs.paths import path_to
 from ..bfs.search import TRAPS, BreadthFirstSearch, HitKind, SearchHit

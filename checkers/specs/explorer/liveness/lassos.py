@@ -12,7 +12,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from ....errors import InternalDisagreement
+from quorate.checkers.errors import InternalDisagreement
+
 from ..compiled import CompiledCheck, TooNarrow
 from ..control import NONE
 from ..kernels.graph import fields as f

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .....language.ir.nodes import Property, SpecIR
+from quorate.language.ir.nodes import Property, SpecIR
+
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch
 from ..threads.workers import Words

@@ -17,10 +17,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 
-from .....language.ir.bounds import bounds_of, without_bounds
-from .....language.ir.nodes import Property, PropertyKind
-from .....language.progress import assumed_fairness, is_budget
-from .....language.symmetry.order_dependence import symmetric_sorts
+from quorate.language.ir.bounds import bounds_of, without_bounds
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.progress import assumed_fairness, is_budget
+from quorate.language.symmetry.order_dependence import symmetric_sorts
+
 from ..bfs.search import initial_states
 from ..compiled import CompiledCheck, TooNarrow
 from ..jit.native import compile_quickly

@@ -14,7 +14,8 @@ from functools import reduce
 from itertools import accumulate, pairwise
 from operator import or_
 
-from .....language.ir.types import cardinality
+from quorate.language.ir.types import cardinality
+
 from .. import control as c
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchHit
 from ..jit.codegen import FAST, QUICK

@@ -7,12 +7,13 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
-from .....language.instance import Instance
-from .....language.ir.nodes import Property, PropertyKind
-from .....language.machine import OF_CLASSES
-from .....language.translated import TranslatedInstance
-from .....support.limits import Limit
-from ....result import INTERRUPTED, NEVER_ASKED, NOT_EXPANDED, Violation
+from quorate.checkers.result import INTERRUPTED, NEVER_ASKED, NOT_EXPANDED, Violation
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.machine import OF_CLASSES
+from quorate.language.translated import TranslatedInstance
+from quorate.support.limits import Limit
+
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch
 from ..compiled import CompiledCheck

@@ -8,9 +8,18 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind, SpecIR
-from .....language.progress import ClaimWithArguments, cases
-from .....language.values.universe import Universe
+from quorate.language.ir.nodes import (
+    Action,
+    Expr,
+    Fairness,
+    Parameter,
+    Property,
+    PropertyKind,
+    SpecIR,
+)
+from quorate.language.progress import ClaimWithArguments, cases
+from quorate.language.values.universe import Universe
+
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
 from .access import LlvmValue, code

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from .....language.ir import types
+from quorate.language.ir import types
+
 from ..states.layout import ArrayLayout, BitLayout, ValueLayout, layout_of
 from . import collections, shapes
 from .access import (

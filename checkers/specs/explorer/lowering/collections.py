@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from .....language.ir.types import BagType, IntType, SeqType, SetType
+from quorate.language.ir.types import BagType, IntType, SeqType, SetType
+
 from ..states.layout import (
     COUNT,
     KEY,

@@ -7,9 +7,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from .....language.evaluation.traps import is_limit, trap_at
-from .....language.ir.capacity import has_built_strings, is_growable
-from .....language.ir.nodes import (
+from quorate.language.evaluation.traps import is_limit, trap_at
+from quorate.language.ir.capacity import has_built_strings, is_growable
+from quorate.language.ir.nodes import (
     Apply,
     Assign,
     Comprehension,
@@ -22,9 +22,10 @@ from .....language.ir.nodes import (
     SourceSpan,
     TrapKind,
 )
-from .....language.ir.type_text import shown
-from .....language.ir.types import BagType, SeqType, SetType, Type, cardinality
-from .....language.values.labels import Trap
+from quorate.language.ir.type_text import shown
+from quorate.language.ir.types import BagType, SeqType, SetType, Type, cardinality
+from quorate.language.values.labels import Trap
+
 from ..states.layout import DENSE_LIMIT, LayoutError, StateLayout, ValueLayout, layout_of
 from .access import LlvmValue, MemoryLocation
 from .collections import Refuse

@@ -11,10 +11,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from .....language.ir.nodes import TrapKind
-from .....language.ir.types import NodeSort
-from .....language.symmetry.order_dependence import SpecUnit
-from .....language.values.labels import Trap
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.ir.types import NodeSort
+from quorate.language.symmetry.order_dependence import SpecUnit
+from quorate.language.values.labels import Trap
+
 from .context import TrapTable
 from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word
 

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import assert_never
 
-from .....language.evaluation.traps import may_overflow
-from .....language.ir.nodes import (
+from quorate.language.evaluation.traps import may_overflow
+from quorate.language.ir.nodes import (
     Apply,
     Bind,
     Binder,
@@ -24,9 +24,9 @@ from .....language.ir.nodes import (
     TrapKind,
     Var,
 )
-from .....language.ir.signatures import max_size
-from .....language.ir.type_text import shown
-from .....language.ir.types import (
+from quorate.language.ir.signatures import max_size
+from quorate.language.ir.type_text import shown
+from quorate.language.ir.types import (
     BOOL,
     EnumType,
     IntType,
@@ -38,7 +38,8 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
-from .....language.ir.walk import locals_bound, locals_read, state_read, state_written
+from quorate.language.ir.walk import locals_bound, locals_read, state_read, state_written
+
 from ..states.layout import (
     DENSE_LIMIT,
     ArrayLayout,

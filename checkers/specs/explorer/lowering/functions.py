@@ -10,8 +10,8 @@ from functools import partial, reduce
 from itertools import takewhile
 from typing import cast
 
-from .....language.ir.analysis.definedness import KnownFacts, defined
-from .....language.ir.analysis.guarded_parameters import (
+from quorate.language.ir.analysis.definedness import KnownFacts, defined
+from quorate.language.ir.analysis.guarded_parameters import (
     DrawnParameter,
     drawn_from,
     element_of,
@@ -20,9 +20,9 @@ from .....language.ir.analysis.guarded_parameters import (
     required_source,
     source_collection,
 )
-from .....language.ir.bounds import bounds, bounds_of
-from .....language.ir.capacity import MOST_STEPPED, is_open
-from .....language.ir.nodes import (
+from quorate.language.ir.bounds import bounds, bounds_of
+from quorate.language.ir.capacity import MOST_STEPPED, is_open
+from quorate.language.ir.nodes import (
     Action,
     Apply,
     Expr,
@@ -38,7 +38,7 @@ from .....language.ir.nodes import (
     Stmt,
     TrapKind,
 )
-from .....language.ir.types import (
+from quorate.language.ir.types import (
     BOOL,
     INT,
     IntType,
@@ -48,9 +48,10 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
-from .....language.ir.walk import has_choice, locals_read, state_read, state_written
-from .....language.symmetry.order_dependence import SpecUnit
-from .....language.values.labels import Trap
+from quorate.language.ir.walk import has_choice, locals_read, state_read, state_written
+from quorate.language.symmetry.order_dependence import SpecUnit
+from quorate.language.values.labels import Trap
+
 from ..kernels.graph.fields import LOGGED
 from ..states.layout import DENSE_LIMIT, BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, fair_steps, marks, shapes

@@ -10,8 +10,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from .....language.ir.nodes import Binder, Comprehension, Expr, Fold
-from .....language.ir.walk import N, locals_bound, parts_of, rewritten, substituted
+from quorate.language.ir.nodes import Binder, Comprehension, Expr, Fold
+from quorate.language.ir.walk import N, locals_bound, parts_of, rewritten, substituted
+
 from .rewriting import conjunction, conjuncts
 from .safety import cannot_trap
 

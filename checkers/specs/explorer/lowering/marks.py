@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from itertools import accumulate
 from math import prod
 
-from .....language.ir.nodes import Action, SpecIR
-from .....language.ir.types import NodeType, RecordType, Type, cardinality
+from quorate.language.ir.nodes import Action, SpecIR
+from quorate.language.ir.types import NodeType, RecordType, Type, cardinality
+
 from ..states.layout import enumerable
 from .access import LlvmValue, MemoryLocation, part_named
 from .llvm_builder import LlvmFunction, Pointer, Word

@@ -15,14 +15,15 @@ from functools import cached_property
 from itertools import product
 from typing import Any
 
-from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
-from .....language.ir.nodes import Const, Expr, Local, SpecIR, Var
-from .....language.ir.types import Type, cardinality
-from .....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
-from .....language.values.core import Value
-from .....language.values.domains import values_of
-from .....language.values.labels import Trapped
-from .....language.values.universe import Universe
+from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
+from quorate.language.ir.nodes import Const, Expr, Local, SpecIR, Var
+from quorate.language.ir.types import Type, cardinality
+from quorate.language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
+from quorate.language.values.core import Value
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
+
 from ..states.codec import ValuePacker
 from ..states.layout import WORD, ValueLayout, enumerable
 from .safety import cannot_trap

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from .....language.evaluation.traps import may_overflow
-from .....language.ir.nodes import Apply, Comprehension, Op, TrapKind
-from .....language.ir.types import INT, IntType
+from quorate.language.evaluation.traps import may_overflow
+from quorate.language.ir.nodes import Apply, Comprehension, Op, TrapKind
+from quorate.language.ir.types import INT, IntType
+
 from ..states.layout import layout_of
 from .access import LlvmValue
 from .context import LoweringContext

@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import lru_cache, partial
 from itertools import product
 
-from .....language.ir import types
+from quorate.language.ir import types
+
 from ..states.layout import (
     DENSE_LIMIT,
     TAG,

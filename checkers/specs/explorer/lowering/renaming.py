@@ -6,7 +6,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from functools import cache, partial
 
-from .....language.ir.types import (
+from quorate.language.ir.types import (
     BagType,
     IntType,
     MapType,
@@ -20,6 +20,7 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
+
 from ..states.layout import (
     ArrayLayout,
     BitLayout,

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from .....language.ir.nodes import Apply, Const, Expr, Local, Op
-from .....language.ir.types import RecordType, UnionType, cardinality, is_subtype
+from quorate.language.ir.nodes import Apply, Const, Expr, Local, Op
+from quorate.language.ir.types import RecordType, UnionType, cardinality, is_subtype
+
 from ..states.layout import WORD, BitLayout
 from .access import LlvmValue, MemoryLocation, constant, decoded, read
 from .context import LoweringContext, result_layout

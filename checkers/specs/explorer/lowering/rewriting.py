@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .....language.ir.nodes import Apply, Expr, Op
+from quorate.language.ir.nodes import Apply, Expr, Op
 
 
 def conjuncts(expr: Expr | None) -> list[Expr]:

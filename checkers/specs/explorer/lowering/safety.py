@@ -6,7 +6,8 @@ after `isinstance(m, Promise) and`, `m` is a Promise; after `x is not None and`,
 
 from __future__ import annotations
 
-from .....language.ir import nodes, types
+from quorate.language.ir import nodes, types
+
 from ..states.layout import ArrayLayout, BitLayout, LayoutError, layout_of
 
 Fact = tuple[nodes.Expr, str]

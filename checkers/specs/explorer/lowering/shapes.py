@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .....language.ir.types import RecordType, UnionType
+from quorate.language.ir.types import RecordType, UnionType
+
 from ..states.layout import TAG, VALUE, WORD, ArrayLayout, NullableLayout, StructLayout, ValueLayout
 from .access import (
     LlvmValue,

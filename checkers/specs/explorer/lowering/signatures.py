@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from .....language.ir import types
+from quorate.language.ir import types
+
 from ..states.layout import (
     TAG,
     WORD,

@@ -12,15 +12,16 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
-from .....language.ir import nodes
-from .....language.ir.types import BagType, MapType, RecordType, SetType, UnionType
-from .....language.ir.walk import (
+from quorate.language.ir import nodes
+from quorate.language.ir.types import BagType, MapType, RecordType, SetType, UnionType
+from quorate.language.ir.walk import (
     has_choice,
     locals_bound,
     locals_read,
     state_written,
     statements_of,
 )
+
 from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import LlvmValue, MemoryLocation, clear, item_place, length_of, put, read, write

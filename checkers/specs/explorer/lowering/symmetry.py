@@ -20,7 +20,8 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import pairwise
 
-from .....language.ir.types import NodeSort
+from quorate.language.ir.types import NodeSort
+
 from ..states.layout import StateLayout
 from .access import read, write
 from .context import state_places

@@ -7,10 +7,11 @@ import json
 from pathlib import Path
 from typing import Any
 
-from .....language.instance import Instance
-from .....language.ir import capacity
-from .....language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
-from .....language.retries import is_under_way
+from quorate.language.instance import Instance
+from quorate.language.ir import capacity
+from quorate.language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
+from quorate.language.retries import is_under_way
+
 from ..jit.cache import cache_directory, read, write
 from ..jit.fingerprint import fingerprint
 from .widths import DECLARED, Widths, has_slack

@@ -13,14 +13,15 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NamedTuple, TypeVar
 
-from .....language.ir import nodes, types
-from .....language.ir.analysis.guard_values import candidates_of
-from .....language.ir.analysis.guarded_parameters import FEW, DrawnParameter, required_source
-from .....language.ir.capacity import is_open
-from .....language.ir.nodes import Apply, Binder, Expr, Fold, Op, SpecIR, Stmt
-from .....language.ir.signatures import element_type, fits, natural_type
-from .....language.ir.types import IntType, MapType, OptionType, RecordType, Type, cardinality
-from .....language.ir.walk import find, parts_of, reads_names, types_of
+from quorate.language.ir import nodes, types
+from quorate.language.ir.analysis.guard_values import candidates_of
+from quorate.language.ir.analysis.guarded_parameters import FEW, DrawnParameter, required_source
+from quorate.language.ir.capacity import is_open
+from quorate.language.ir.nodes import Apply, Binder, Expr, Fold, Op, SpecIR, Stmt
+from quorate.language.ir.signatures import element_type, fits, natural_type
+from quorate.language.ir.types import IntType, MapType, OptionType, RecordType, Type, cardinality
+from quorate.language.ir.walk import find, parts_of, reads_names, types_of
+
 from ..states.layout import LayoutError
 from .widths import NarrowTypes, Widths, is_nominal
 

@@ -6,10 +6,11 @@ import ctypes
 from collections.abc import Callable, Collection
 from functools import lru_cache, partial
 
-from .....language.ir import types
-from .....language.ir.nodes import SpecIR
-from .....language.ir.signatures import fits, max_size
-from .....language.ir.walk import inner_types
+from quorate.language.ir import types
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.signatures import fits, max_size
+from quorate.language.ir.walk import inner_types
+
 from ..jit.codegen import FAST, QUICK, LinkedCode, linked, object_code
 from ..lowering import collections, shapes
 from ..lowering.access import LlvmValue, item_of, part_named, read, write

@@ -9,13 +9,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from .....language.ir import types
-from .....language.ir.nodes import SpecIR
-from .....language.ir.types import IntType, RecordType, Type
-from .....language.ir.walk import state_written
-from .....language.values.core import State, Value
-from .....language.values.tuples import field_value
-from .....language.values.universe import Universe
+from quorate.language.ir import types
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.types import IntType, RecordType, Type
+from quorate.language.ir.walk import state_written
+from quorate.language.values.core import State, Value
+from quorate.language.values.tuples import field_value
+from quorate.language.values.universe import Universe
+
 from ..states.layout import DENSE_ANYWAY, DENSE_LIMIT, bits_for
 
 Span = tuple[int, int]

@@ -14,8 +14,9 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import TYPE_CHECKING
 
-from .....language.ir.nodes import SpecIR
-from .....support.limits import Deadline
+from quorate.language.ir.nodes import SpecIR
+from quorate.support.limits import Deadline
+
 from ..bfs.search import TRAPS, BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
 from ..compiled import CompiledCheck
 from .formulas import MOST_WORK, WorkBudget

@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
-from .....language.ir import types
-from .....language.values.core import Value, order_key
+from quorate.language.ir import types
+from quorate.language.values.core import Value, order_key
+
 from .formulas import FALSE, TRUE, Formula
 from .places import SIZE, AccessPath, PathStep, Step
 from .terms import (

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import product
 
-from .....language.ir.nodes import Action, SpecIR
-from .....language.ir.types import MapType, OptionType, RecordType, SetType, Type, cardinality
-from .....language.values.core import Value
+from quorate.language.ir.nodes import Action, SpecIR
+from quorate.language.ir.types import MapType, OptionType, RecordType, SetType, Type, cardinality
+from quorate.language.values.core import Value
+
 from ..lowering.marks import keys_of
 from .collections import FEW, MOST_ELEMENTS
 from .execution import SymbolicExecutor

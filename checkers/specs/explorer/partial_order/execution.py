@@ -7,18 +7,19 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import assert_never
 
-from .....language.evaluation.expressions import EvaluationFrame
-from .....language.ir import nodes
-from .....language.ir.types import BagType, MapType, SeqType, SetType
-from .....language.ir.walk import (
+from quorate.language.evaluation.expressions import EvaluationFrame
+from quorate.language.ir import nodes
+from quorate.language.ir.types import BagType, MapType, SeqType, SetType
+from quorate.language.ir.walk import (
     locals_bound,
     locals_read,
     state_read,
     state_written,
     statements_of,
 )
-from .....language.values.core import FrozenBag
-from .....language.values.universe import Universe
+from quorate.language.values.core import FrozenBag
+from quorate.language.values.universe import Universe
+
 from ..lowering.safety import cannot_trap
 from .collections import Elements
 from .formulas import FALSE, NOTHING, TRUE, Formula, FormulaKind, ReadSet, StateCell

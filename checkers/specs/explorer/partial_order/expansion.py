@@ -10,7 +10,8 @@ import ctypes
 from collections.abc import Iterable
 from dataclasses import replace
 
-from .....language.ir.types import MapType
+from quorate.language.ir.types import MapType
+
 from ..jit.codegen import QUICK, linked, object_code
 from ..jit.functions import SpecEntryPoints
 from ..jit.native import NativeSpec

@@ -13,7 +13,8 @@ from enum import IntEnum
 from itertools import groupby
 from operator import attrgetter
 
-from .....support.limits import NO_DEADLINE, Limit, LimitReached
+from quorate.support.limits import NO_DEADLINE, Limit, LimitReached
+
 from .places import AccessPath, PathStep, Route
 
 _CHECK_EVERY = 1024  # operations: reading the clock costs as much as one

@@ -8,10 +8,10 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
-from .....language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
-from .....language.ir.capacity import OutOfCapacity
-from .....language.ir.nodes import Apply, Change, Op
-from .....language.ir.types import (
+from quorate.language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.ir.nodes import Apply, Change, Op
+from quorate.language.ir.types import (
     BagType,
     IntType,
     MapType,
@@ -24,9 +24,10 @@ from .....language.ir.types import (
     is_subtype,
     is_tuple,
 )
-from .....language.values.core import FrozenMap
-from .....language.values.labels import Trapped
-from .....language.values.universe import Universe
+from quorate.language.values.core import FrozenMap
+from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
+
 from .collections import MOST_ELEMENTS, CollectionTermBuilder, Elements, ordered, sequence
 from .formulas import FALSE, TRUE, Formula
 from .places import INNER, PRESENT, SIZE, AccessPath, PathStep

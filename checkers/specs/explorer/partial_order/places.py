@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import cached_property
 
-from .....language.ir.types import BoolType, EnumType, IntType, NodeType, Type, cardinality
-from .....language.values.core import Value
-from .....language.values.universe import Universe
+from quorate.language.ir.types import BoolType, EnumType, IntType, NodeType, Type, cardinality
+from quorate.language.values.core import Value
+from quorate.language.values.universe import Universe
 
 EXACT = 128
 """Values of a type that each get a class, at most."""

@@ -10,10 +10,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from .....language.ir.nodes import Expr, PropertyKind, SpecIR
-from .....language.values.core import State
-from .....language.values.universe import Universe
-from .....support.limits import NO_DEADLINE, Deadline
+from quorate.language.ir.nodes import Expr, PropertyKind, SpecIR
+from quorate.language.values.core import State
+from quorate.language.values.universe import Universe
+from quorate.support.limits import NO_DEADLINE, Deadline
+
 from .circuit import OFF, ON, MonotoneCircuit
 from .effects import StateWrite, TransitionEffects, transitions
 from .envelope import PostponedStepGates

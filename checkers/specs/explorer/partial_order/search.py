@@ -7,9 +7,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from .....language.ir.nodes import PropertyKind, SpecIR
-from .....support.limits import Deadline, Limit, LimitReached
-from .....support.memory import without_collector
+from quorate.language.ir.nodes import PropertyKind, SpecIR
+from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.memory import without_collector
+
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, initial_states
 from ..compiled import CompiledCheck
 from ..jit.functions import SpecEntryPoints

@@ -8,11 +8,12 @@ from itertools import product
 from math import prod
 from typing import NamedTuple
 
-from .....language.ir import types
-from .....language.ir.capacity import OutOfCapacity
-from .....language.values.core import FrozenMap, Value
-from .....language.values.domains import is_value, values_of
-from .....language.values.universe import Universe
+from quorate.language.ir import types
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.values.core import FrozenMap, Value
+from quorate.language.values.domains import is_value, values_of
+from quorate.language.values.universe import Universe
+
 from .formulas import FALSE, NOTHING, TRUE, Formula, FormulaBuilder, ReadSet
 from .places import INNER, MISSING, PRESENT, WINDOW, AccessPath, PathStep, Step, follow
 

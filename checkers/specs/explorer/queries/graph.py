@@ -13,12 +13,13 @@ from functools import cached_property, lru_cache
 
 import numpy as np
 
-from .....language.instance import Instance
-from .....language.ir.nodes import TrapKind
-from .....language.retries import growing
-from .....language.values.core import State
-from .....language.values.labels import Label, Trap, Trapped
-from ....errors import FailingSpec, SpecProblem
+from quorate.checkers.errors import FailingSpec, SpecProblem
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.retries import growing
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+
 from ..bfs.expansion import Numbers, Rows, StateExpander, states_found_by
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchEnd, initial_states
 from ..compiled import CompiledCheck

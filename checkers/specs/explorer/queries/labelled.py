@@ -11,11 +11,12 @@ import itertools
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 
-from .....language.instance import Instance
-from .....language.ir import nodes
-from .....language.ir.analysis.guarded_parameters import leading_guards
-from .....language.ir.types import BOOL, OptionType, Type
-from .....language.values.labels import Label
+from quorate.language.instance import Instance
+from quorate.language.ir import nodes
+from quorate.language.ir.analysis.guarded_parameters import leading_guards
+from quorate.language.ir.types import BOOL, OptionType, Type
+from quorate.language.values.labels import Label
+
 from ..jit.native import NativeSpec, compile_quickly
 from ..states.layout import StateLayout
 

@@ -8,8 +8,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import accumulate
 
-from .....language.instance import Instance
-from .....language.values.core import State
+from quorate.language.instance import Instance
+from quorate.language.values.core import State
+
 from ...confirmation import ReferenceRun, TraceConfirmer
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch, SearchEnd

@@ -7,9 +7,10 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from itertools import accumulate
 
-from .....language.values.labels import Trap
-from .....support.limits import Deadline
-from ....result import ShortestRun
+from quorate.checkers.result import ShortestRun
+from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
+
 from ..bfs.search import BreadthFirstSearch, initial_states
 from ..compiled import CompiledCheck
 from ..jit.native import NativeSpec

@@ -12,9 +12,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from .....language.ir import nodes
-from .....language.ir.capacity import capacity_of
-from .....language.ir.types import EnumType, NodeType, RecordType, UnionType
+from quorate.language.ir import nodes
+from quorate.language.ir.capacity import capacity_of
+from quorate.language.ir.types import EnumType, NodeType, RecordType, UnionType
+
 from ..jit.fingerprint import FingerprintWriter
 
 

@@ -13,8 +13,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from itertools import repeat
 
-from .....language.instance import Instance
-from .....language.ir.nodes import Action, SpecIR
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, SpecIR
+
 from ..bfs.expansion import Rows, StateExpander, states_found_by
 from ..bfs.search import initial_states
 from ..compiled import CompiledCheck

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 
-from .....language.instance import Instance
-from .....language.values.core import State
+from quorate.language.instance import Instance
+from quorate.language.values.core import State
+
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
 from ..compiled import CompiledCheck
 from ..jit_tiers import JitTierUpgrade

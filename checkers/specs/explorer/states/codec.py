@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from .....language.ir import types
-from .....language.ir.nodes import Variable
-from .....language.values.boxes import BoxedCollection
-from .....language.values.core import FrozenBag, FrozenMap, State, Value, order_key
-from .....language.values.domains import values_of
-from .....language.values.enums import name_of
-from .....language.values.tuples import field_value
-from .....language.values.universe import Universe
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Variable
+from quorate.language.values.boxes import BoxedCollection
+from quorate.language.values.core import FrozenBag, FrozenMap, State, Value, order_key
+from quorate.language.values.domains import values_of
+from quorate.language.values.enums import name_of
+from quorate.language.values.tuples import field_value
+from quorate.language.values.universe import Universe
+
 from .layout import (
     TAG,
     VALUE,

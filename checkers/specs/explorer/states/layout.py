@@ -15,8 +15,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
-from .....language.ir.nodes import SourceSpan, SpecIR, Variable
-from .....language.ir.types import (
+from quorate.language.ir.nodes import SourceSpan, SpecIR, Variable
+from quorate.language.ir.types import (
     BagType,
     BoolType,
     EnumType,

@@ -24,9 +24,10 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from .....support.errors import UsageError
-from .....support.limits import Deadline
-from .....support.system import sync
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.system import sync
+
 from ..jit.functions import SpecEntryPoints
 from . import interface
 from .disk import blaming, write_at

@@ -10,7 +10,8 @@ from errno import ENOSPC
 from pathlib import Path
 from typing import BinaryIO
 
-from .....support.memory import size
+from quorate.support.memory import size
+
 from .interface import StateStoreError
 
 _SPARED = 1 << 30  # bytes of a disk that are left to others, or a fiftieth of a small one

@@ -15,7 +15,8 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from .....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
 from ..threads.memory import most_workers, reservable

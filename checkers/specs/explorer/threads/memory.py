@@ -7,8 +7,14 @@ import ctypes
 import gc
 import mmap
 
-from .....support.memory import free_memory
-from .....support.system import GIVE_BACK, NO_RESERVE, free_addresses, machine_memory, usable_cores
+from quorate.support.memory import free_memory
+from quorate.support.system import (
+    GIVE_BACK,
+    NO_RESERVE,
+    free_addresses,
+    machine_memory,
+    usable_cores,
+)
 
 _SMALLEST = 1 << 20
 _SHARE = 0.7  # of the free memory

@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator
 from contextvars import ContextVar
 
-from .....support.limits import NO_DEADLINE
+from quorate.support.limits import NO_DEADLINE
 
 _deadline = ContextVar("deadline", default=NO_DEADLINE)
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from .....language.base.kinds import TrapKind
-from .....language.values.labels import Trap
-from .....support.limits import Deadline
-from .....support.omissions import OmissionKind
-from .....support.plurals import counted
+from quorate.language.base.kinds import TrapKind
+from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
 
 SECONDS = 10.0
 """The time limit of a command that gives no limit."""

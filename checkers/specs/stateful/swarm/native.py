@@ -8,8 +8,9 @@ import random
 from array import array
 from collections.abc import Iterable
 
-from .....language.ir.nodes import PropertyKind
-from .....language.ir.walk import state_read
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.ir.walk import state_read
+
 from ...explorer.jit.codegen import FAST
 from ...explorer.jit.kernel_code import kernels_of
 from ...explorer.jit.native import NativeSpec

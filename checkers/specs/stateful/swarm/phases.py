@@ -10,7 +10,7 @@ import random
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .....language.base.kinds import Kind
+from quorate.language.base.kinds import Kind
 
 # The shares of phases that favour deliveries, hold messages back, and pause nodes.
 _CALM = 0.5

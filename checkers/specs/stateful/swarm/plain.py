@@ -7,16 +7,17 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from .....language.base.kinds import PropertyKind
-from .....language.instance import Instance
-from .....language.machine import Machine, MachineState, MachineStep, PrunedStep
-from .....language.outline import SpecOutline
-from .....language.values.labels import Label, Trap
-from .....support.limits import Deadline, LimitReached
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from .....support.shrinking import shrink
-from ....result import WITNESSES_REACHED, CheckResult, Verdict, of_random_runs
+from quorate.checkers.result import WITNESSES_REACHED, CheckResult, Verdict, of_random_runs
+from quorate.language.base.kinds import PropertyKind
+from quorate.language.instance import Instance
+from quorate.language.machine import Machine, MachineState, MachineStep, PrunedStep
+from quorate.language.outline import SpecOutline
+from quorate.language.values.labels import Label, Trap
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.shrinking import shrink
+
 from ...cpython.search import (
     OUTSIDE,
     CPythonStateSearch,

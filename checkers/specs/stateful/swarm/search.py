@@ -8,17 +8,18 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from .....language.evaluation.traps import unsafe_store
-from .....language.instance import Instance
-from .....language.ir.capacity import OutOfCapacity
-from .....language.ir.nodes import TrapKind
-from .....language.values.labels import Trap
-from .....support.limits import Deadline
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from .....support.shrinking import shrink
-from ....errors import InternalDisagreement
-from ....result import NO_START, SWARM, CheckResult, RandomSearchCoverage
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import NO_START, SWARM, CheckResult, RandomSearchCoverage
+from quorate.language.evaluation.traps import unsafe_store
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.shrinking import shrink
+
 from ...capacity import retries_with_capacity
 from ...explorer.jit.codegen import FAST
 from ...explorer.jit.native import BackgroundSpecBuild

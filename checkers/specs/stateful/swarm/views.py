@@ -11,7 +11,8 @@ import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from .....language.ir import types
+from quorate.language.ir import types
+
 from ...explorer.kernels.swarm import fields
 from ...explorer.states.layout import (
     TAG,

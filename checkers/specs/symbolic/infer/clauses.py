@@ -12,7 +12,8 @@ import operator
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .....support.limits import Deadline
+from quorate.support.limits import Deadline
+
 from .patterns import InvariantGrammar
 from .truth import ClauseLiteral, TruthTable
 

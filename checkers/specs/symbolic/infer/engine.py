@@ -21,15 +21,16 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from .....language.instance import Instance
-from .....language.ir.nodes import PropertyKind
-from .....language.ir.walk import state_read
-from .....support.errors import UsageError
-from .....support.interrupts import allowing_interrupts, deferring_interrupts
-from .....support.limits import Deadline, Limit
-from .....support.omissions import OmissionKind
-from .....support.plurals import counted
-from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
+from quorate.checkers.result import INTERRUPTED, CheckResult, SolverQuery, Verdict
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import PropertyKind
+from quorate.language.ir.walk import state_read
+from quorate.support.errors import UsageError
+from quorate.support.interrupts import allowing_interrupts, deferring_interrupts
+from quorate.support.limits import Deadline, Limit
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+
 from ...explorer import explore_compiled
 from ...explorer.queries.visited import visited_states
 from ...second_opinion.aliasing import proof_and_store

@@ -13,12 +13,13 @@ from dataclasses import dataclass, field, replace
 
 import z3
 
-from .....language.ir.nodes import Property
-from .....language.values.core import State
-from .....language.values.labels import Trapped
-from .....support.limits import Deadline
-from .....support.plurals import counted
-from ....result import SolverQuery
+from quorate.checkers.result import SolverQuery
+from quorate.language.ir.nodes import Property
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trapped
+from quorate.support.limits import Deadline
+from quorate.support.plurals import counted
+
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import conjuncts

@@ -13,10 +13,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, is_dataclass, replace
 from typing import Any
 
-from .....language.compiler.core import construct
-from .....language.instance import Instance
-from .....language.ir import dicts, types
-from .....language.ir.nodes import (
+from quorate.language.compiler.core import construct
+from quorate.language.instance import Instance
+from quorate.language.ir import dicts, types
+from quorate.language.ir.nodes import (
     Apply,
     Bind,
     Binder,
@@ -31,11 +31,12 @@ from .....language.ir.nodes import (
     Op,
     Var,
 )
-from .....language.ir.signatures import element_type
-from .....language.ir.unions import is_variant
-from .....language.ir.walk import find, rewritten, types_of
-from .....language.values.core import Value
-from .....language.values.domains import values_of
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.unions import is_variant
+from quorate.language.ir.walk import find, rewritten, types_of
+from quorate.language.values.core import Value
+from quorate.language.values.domains import values_of
+
 from ..prove.generalizing import LIMIT, OrderedIntType
 
 MEMBER = "member"

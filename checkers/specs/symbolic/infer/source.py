@@ -10,7 +10,8 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .....language.values.core import singular
+from quorate.language.values.core import singular
+
 from .clauses import CandidateClause
 from .patterns import InvariantGrammar
 

@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
-from .....language.ir.walk import state_read
-from .....language.values.core import State, Value
+from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
+from quorate.language.ir.walk import state_read
+from quorate.language.values.core import State, Value
+
 from .patterns import AtomTemplate, Filling, InvariantGrammar, hole
 
 

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .....language.compiler.core.construct import conditional, truth
-from .....language.evaluation.traps import HIDDEN, LIMITS
-from .....language.ir.dicts import HELD
-from .....language.ir.nodes import (
+from quorate.language.compiler.core.construct import conditional, truth
+from quorate.language.evaluation.traps import HIDDEN, LIMITS
+from quorate.language.ir.dicts import HELD
+from quorate.language.ir.nodes import (
     Apply,
     Binder,
     Comprehension,
@@ -27,8 +27,8 @@ from .....language.ir.nodes import (
     Var,
     Variable,
 )
-from .....language.ir.types import BOOL, DictType, MapType, OptionType, RecordType, SetType
-from .....language.ir.walk import children, parts_of
+from quorate.language.ir.types import BOOL, DictType, MapType, OptionType, RecordType, SetType
+from quorate.language.ir.walk import children, parts_of
 
 _TRUE, _UNKNOWN = truth(True), truth(False)
 

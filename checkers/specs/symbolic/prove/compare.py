@@ -8,8 +8,9 @@ from dataclasses import replace
 
 import z3
 
-from .....language.ir.nodes import Op
-from .....language.ir.types import NodeType
+from quorate.language.ir.nodes import Op
+from quorate.language.ir.types import NodeType
+
 from .. import bits
 from ..bits import Bit
 from . import counting

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from .....language.ir.nodes import Op
+from quorate.language.ir.nodes import Op
+
 from .values import KnownInt, Meaning, NotFirstOrder, SetCardinality, SortSize
 
 MOST = 5

@@ -10,15 +10,16 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from .....language.base.diagnostics import SpecErrors
-from .....language.instance import Instance
-from .....language.ir.nodes import TrapKind
-from .....language.values.labels import Trap
-from .....support.errors import UsageError
-from .....support.limits import Deadline, Limit
-from .....support.plurals import counted
-from ....errors import InternalDisagreement
-from ....result import CheckResult, OtherSizeCheck, Verdict, Violation
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import CheckResult, OtherSizeCheck, Verdict, Violation
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import TrapKind
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, Limit
+from quorate.support.plurals import counted
+
 from ...assertions import TRAP_KINDS
 from ..crosscheck import SECONDS, STATES, explore_within
 from .generalizing import Build

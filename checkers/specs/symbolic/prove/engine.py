@@ -19,22 +19,8 @@ import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from .....language.base.diagnostics import SpecErrors
-from .....language.evaluation.traps import HIDDEN, has_assertions
-from .....language.instance import Instance
-from .....language.ir.bounds import bounds
-from .....language.ir.capacity import is_wide
-from .....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, SpecIR
-from .....language.ir.types import BOOL
-from .....language.ir.walk import find, types_of
-from .....support.errors import UsageError
-from .....support.interrupts import deferring_interrupts
-from .....support.limits import Deadline, Limit
-from .....support.omissions import Omission, OmissionKind
-from .....support.plurals import counted
-from .....support.system import peak_memory
-from ....errors import InternalDisagreement
-from ....result import (
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import (
     INTERRUPTED,
     CheckResult,
     OtherSizeCheck,
@@ -45,6 +31,21 @@ from ....result import (
     conclusion,
     remark_lines,
 )
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.traps import HIDDEN, has_assertions
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds
+from quorate.language.ir.capacity import is_wide
+from quorate.language.ir.nodes import Apply, Const, Op, Property, PropertyKind, SpecIR
+from quorate.language.ir.types import BOOL
+from quorate.language.ir.walk import find, types_of
+from quorate.support.errors import UsageError
+from quorate.support.interrupts import deferring_interrupts
+from quorate.support.limits import Deadline, Limit
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.support.system import peak_memory
+
 from ... import assertions
 from ...second_opinion.entry_points import entry_point
 from ...string_coverage import untried_strings

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from .....language.instance import Instance
-from .....language.ir.nodes import Const, Property, PropertyKind, Require
-from .....language.ir.types import BOOL
-from .....support.interrupts import allowing_interrupts
-from .....support.plurals import counted
-from ....result import EVERY_STATE, CheckResult, Verdict, Violation
+from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, Violation
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Const, Property, PropertyKind, Require
+from quorate.language.ir.types import BOOL
+from quorate.support.interrupts import allowing_interrupts
+from quorate.support.plurals import counted
+
 from ...explorer import explore_compiled
 
 STATES = 1_000_000

@@ -12,12 +12,13 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from .....language.base.diagnostics import SpecErrors
-from .....language.evaluation.traps import ASSERTIONS
-from .....language.instance import Instance
-from .....support.errors import UsageError
-from .....support.limits import Deadline, Limit
-from ....result import CheckResult, PropertyVerdict, SolverQuery, Violation
+from quorate.checkers.result import CheckResult, PropertyVerdict, SolverQuery, Violation
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.instance import Instance
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, Limit
+
 from ...confirmation import TraceConfirmer
 from ...second_opinion.entry_points import engine_alone
 from .. import bmc

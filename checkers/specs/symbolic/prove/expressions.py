@@ -9,9 +9,9 @@ from typing import Any, TypeGuard
 
 import z3
 
-from .....language.ir import types
-from .....language.ir.capacity import is_wide
-from .....language.ir.nodes import (
+from quorate.language.ir import types
+from quorate.language.ir.capacity import is_wide
+from quorate.language.ir.nodes import (
     Apply,
     Bind,
     Binder,
@@ -27,7 +27,8 @@ from .....language.ir.nodes import (
     Stmt,
     Var,
 )
-from .....support.interrupts import raise_if_interrupted
+from quorate.support.interrupts import raise_if_interrupted
+
 from .. import bits
 from ..bits import Bit
 from . import counting, integers

@@ -20,14 +20,14 @@ from enum import Enum
 from itertools import islice
 from typing import Any
 
-from .....language.base.diagnostics import SpecErrors
-from .....language.declare.declarations import ParameterDeclaration
-from .....language.instance import Instance
-from .....language.ir.nodes import Apply, Const, Expr, Op, SourceSpan, SpecIR
-from .....language.ir.types import BagType, IntType, NodeSort, SeqType, SetType
-from .....language.ir.walk import find, types_of
-from .....language.schema.shape import computed_attributes, parameter_attributes
-from .....support.errors import UsageError
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.declare.declarations import ParameterDeclaration
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Apply, Const, Expr, Op, SourceSpan, SpecIR
+from quorate.language.ir.types import BagType, IntType, NodeSort, SeqType, SetType
+from quorate.language.ir.walk import find, types_of
+from quorate.language.schema.shape import computed_attributes, parameter_attributes
+from quorate.support.errors import UsageError
 
 LIMIT = "limit"
 """The value of a literal that is the parameter plus a number: the `above` of its type."""

@@ -9,7 +9,8 @@ from collections.abc import Callable, Sequence
 
 import z3
 
-from .....language.ir.nodes import Op
+from quorate.language.ir.nodes import Op
+
 from .values import KnownInt, Meaning, NotFirstOrder, UnboundedInt
 
 OPERATORS: dict[Op, Callable[..., z3.ArithRef]] = {

@@ -14,7 +14,8 @@ from dataclasses import dataclass, field
 
 import z3
 
-from .....language.ir.types import EnumType
+from quorate.language.ir.types import EnumType
+
 from .. import bits
 from ..bits import Bit
 from ..terms import contains, operands_of, operator_of

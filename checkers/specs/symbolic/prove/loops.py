@@ -11,7 +11,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import Any
 
-from .....language.ir.nodes import (
+from quorate.language.ir.nodes import (
     Apply,
     Assign,
     Bind,
@@ -30,8 +30,8 @@ from .....language.ir.nodes import (
     Stmt,
     Var,
 )
-from .....language.ir.types import BOOL, BoolType, DictType, SetType
-from .....language.ir.walk import (
+from quorate.language.ir.types import BOOL, BoolType, DictType, SetType
+from quorate.language.ir.walk import (
     bare,
     locals_bound,
     locals_read,
@@ -39,6 +39,7 @@ from .....language.ir.walk import (
     state_written,
     statements_of,
 )
+
 from .asserted import may_fail
 from .values import NotFirstOrder
 

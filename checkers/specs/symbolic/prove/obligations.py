@@ -7,9 +7,10 @@ from dataclasses import dataclass, replace
 
 import z3
 
-from .....language.evaluation.traps import ASSERTIONS
-from .....language.ir.nodes import Const, Expr, Property, PropertyKind, SourceSpan
-from .....language.ir.types import BOOL
+from quorate.language.evaluation.traps import ASSERTIONS
+from quorate.language.ir.nodes import Const, Expr, Property, PropertyKind, SourceSpan
+from quorate.language.ir.types import BOOL
+
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import PropertyConjunct

@@ -4,16 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from .....language.evaluation.traps import has_assertions
-from .....language.instance import Instance
-from .....language.ir.bounds import bounds_of
-from .....language.ir.nodes import SpecIR
-from .....language.progress import is_budget
-from .....support.errors import UsageError
-from .....support.limits import Deadline
-from .....support.omissions import Omission, OmissionKind
-from ....errors import InternalDisagreement
-from ....result import ProofObligation, PropertyVerdict, Violation
+from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.result import ProofObligation, PropertyVerdict, Violation
+from quorate.language.evaluation.traps import has_assertions
+from quorate.language.instance import Instance
+from quorate.language.ir.bounds import bounds_of
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.progress import is_budget
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
+
 from .evidence import explored
 from .obligations import ProofGoal, ProofGoals
 from .queries import AskSolver

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 
 import z3
 
-from .....support.limits import Deadline
-from ....result import SolverQuery
+from quorate.checkers.result import SolverQuery
+from quorate.support.limits import Deadline
+
 from ..queries import SEED, SmtSolver, SolverAnswer
 from .fragment import SortDependency, obstacle
 from .obligations import ProofGoal

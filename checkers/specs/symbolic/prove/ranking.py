@@ -27,10 +27,11 @@ from typing import Any
 
 import z3
 
-from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind
-from .....language.ir.types import BoolType, IntType, SetType
-from .....language.ir.walk import types_of
-from ....result import ProofObligation
+from quorate.checkers.result import ProofObligation
+from quorate.language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind
+from quorate.language.ir.types import BoolType, IntType, SetType
+from quorate.language.ir.walk import types_of
+
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import PropertyConjunct, place_of

@@ -11,10 +11,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from .....language.evaluation.traps import has_assertions
-from .....language.ir import nodes
-from .....language.ir.types import IntType, MapType, OptionType, SetType
-from .....language.ir.walk import conjuncts
+from quorate.language.evaluation.traps import has_assertions
+from quorate.language.ir import nodes
+from quorate.language.ir.types import IntType, MapType, OptionType, SetType
+from quorate.language.ir.walk import conjuncts
+
 from .. import bits
 from ..bits import Bit
 from .asserted import passes, returns

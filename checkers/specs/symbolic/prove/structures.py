@@ -14,10 +14,11 @@ from typing import Any
 
 import z3
 
-from .....language.ir.types import DictType, EnumType, OptionType, RecordType, UnionType
-from .....language.values.core import singular
-from .....support.limits import Deadline
-from ....result import SolverQuery, Violation
+from quorate.checkers.result import SolverQuery, Violation
+from quorate.language.ir.types import DictType, EnumType, OptionType, RecordType, UnionType
+from quorate.language.values.core import singular
+from quorate.support.limits import Deadline
+
 from .. import bits
 from ..queries import SmtSolver, SolverAnswer
 from ..system import holds

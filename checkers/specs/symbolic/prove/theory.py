@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from .....language.ir.nodes import Action, Expr, Parameter, SourceSpan, Variable
+from quorate.language.ir.nodes import Action, Expr, Parameter, SourceSpan, Variable
+
 from .. import bits
 from ..bits import Bit
 from .compare import LogicValueComparer

@@ -10,8 +10,9 @@ from typing import Any
 
 import z3
 
-from .....language.ir import types
-from .....language.ir.capacity import is_wide
+from quorate.language.ir import types
+from quorate.language.ir.capacity import is_wide
+
 from .. import bits
 from ..bits import Bit
 from .generalizing import OrderedIntType

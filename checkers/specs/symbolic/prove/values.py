@@ -16,8 +16,9 @@ from typing import Any, TypeAlias
 
 import z3
 
-from .....language.ir.nodes import SourceSpan
-from .....language.ir.types import IntType, MapType, SeqType, SetType
+from quorate.language.ir.nodes import SourceSpan
+from quorate.language.ir.types import IntType, MapType, SeqType, SetType
+
 from ..bits import Bit
 from .generalizing import OrderedIntType
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import math
 
-from .....support.omissions import Omission, OmissionKind
-from ....outside import note_omission
+from quorate.harness.outside import note_omission
+from quorate.support.omissions import Omission, OmissionKind
+
 from ...contract import RunClock
 from .. import messages, pool
 from ..backend import Backend, Login, ServerError

@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache, partial
 
-from .....support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+
 from ...leases import Database
 from ..backend import Backend, ServerError
 from ..queries import Trait, traits_of

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 
-from ....ir.nodes import Expr
-from ....ir.types import DictType, MapType, SetType
-from ....syntax.scopes import assigned_in
+from quorate.language.ir.nodes import Expr
+from quorate.language.ir.types import DictType, MapType, SetType
+from quorate.language.syntax.scopes import assigned_in
+
 from ...analysis import aliases, loop_elements
 from ...changes import loop_sources
 from ...core import symbols

@@ -15,12 +15,22 @@ import ast
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ....base.diagnostics import Code
-from ....ir import dicts
-from ....ir.nodes import Apply, Expr, Local, Op, Var
-from ....ir.types import BOOL, DictType, IntType, MapType, OptionType, SeqType, UnionType, is_tuple
-from ....syntax.nodes import WANT, AddressMode, want_of
-from ....syntax.templates import edited, located, noted, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir import dicts
+from quorate.language.ir.nodes import Apply, Expr, Local, Op, Var
+from quorate.language.ir.types import (
+    BOOL,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    SeqType,
+    UnionType,
+    is_tuple,
+)
+from quorate.language.syntax.nodes import WANT, AddressMode, want_of
+from quorate.language.syntax.templates import edited, located, noted, written
+
 from ...analysis import aliases, narrowing
 from ...checks.identity import note_identity
 from ...checks.sharing import may_be_twice

@@ -6,9 +6,10 @@ import ast
 import inspect
 from collections.abc import Callable
 
-from ....ir.nodes import Apply, Expr, Op, Stmt
-from ....ir.types import BOOL, UnionType
-from ....syntax.templates import edited, located, root_of
+from quorate.language.ir.nodes import Apply, Expr, Op, Stmt
+from quorate.language.ir.types import BOOL, UnionType
+from quorate.language.syntax.templates import edited, located, root_of
+
 from ...analysis.effects import effects_of, own_effects, record_methods
 from ...core import symbols
 from ...core.builder import Builder

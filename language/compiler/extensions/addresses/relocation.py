@@ -11,13 +11,14 @@ import ast
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from ....base.diagnostics import Code
-from ....ir.nodes import Apply, Expr, Local, Op, Stmt
-from ....ir.types import DictType, SeqType, is_mutable
-from ....syntax.facts import SyntaxFact
-from ....syntax.nodes import WANT, AddressMode
-from ....syntax.scopes import assigned_in
-from ....syntax.templates import edited, located, noted, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Apply, Expr, Local, Op, Stmt
+from quorate.language.ir.types import DictType, SeqType, is_mutable
+from quorate.language.syntax.facts import SyntaxFact
+from quorate.language.syntax.nodes import WANT, AddressMode
+from quorate.language.syntax.scopes import assigned_in
+from quorate.language.syntax.templates import edited, located, noted, written
+
 from ...analysis import aliases
 from ...analysis.effects import effects_of
 from ...changes import loop_sources, path_aliases

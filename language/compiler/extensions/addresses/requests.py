@@ -14,15 +14,16 @@ from collections.abc import Iterator
 from dataclasses import is_dataclass
 from typing import Any
 
-from ....declare.declarations import choose
-from ....syntax import scopes
-from ....syntax.facts import SyntaxFact
-from ....syntax.forms import keep_text, reread
-from ....syntax.imports import global_named
-from ....syntax.nodes import WANT, AddressMode, want_of
-from ....syntax.scopes import assigned_in, own_statements
-from ....syntax.templates import cloned, edited, located, noted, root_of, written
-from ....values.tuples import as_dataclass
+from quorate.language.declare.declarations import choose
+from quorate.language.syntax import scopes
+from quorate.language.syntax.facts import SyntaxFact
+from quorate.language.syntax.forms import keep_text, reread
+from quorate.language.syntax.imports import global_named
+from quorate.language.syntax.nodes import WANT, AddressMode, want_of
+from quorate.language.syntax.scopes import assigned_in, own_statements
+from quorate.language.syntax.templates import cloned, edited, located, noted, root_of, written
+from quorate.language.values.tuples import as_dataclass
+
 from ...analysis import aliases, effects
 from ...analysis.effects import (
     ANYWHERE,

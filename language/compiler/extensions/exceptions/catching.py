@@ -12,17 +12,26 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, cast
 
-from .....support.annotations import signature_of
-from ....base.diagnostics import Code
-from ....ir.nodes import Apply, Const, Expr, Op, Stmt
-from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
-from ....syntax import scopes, wrappers
-from ....syntax.facts import SyntaxFact
-from ....syntax.imports import global_named
-from ....syntax.nodes import CallInTry, ExceptionExit
-from ....syntax.scopes import assigned_names
-from ....syntax.templates import edited, located, noted
-from ....syntax.wrappers import ENTRY
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Apply, Const, Expr, Op, Stmt
+from quorate.language.ir.types import (
+    BoolType,
+    EnumType,
+    IntType,
+    OptionType,
+    SeqType,
+    SetType,
+    Type,
+)
+from quorate.language.syntax import scopes, wrappers
+from quorate.language.syntax.facts import SyntaxFact
+from quorate.language.syntax.imports import global_named
+from quorate.language.syntax.nodes import CallInTry, ExceptionExit
+from quorate.language.syntax.scopes import assigned_names
+from quorate.language.syntax.templates import edited, located, noted
+from quorate.language.syntax.wrappers import ENTRY
+from quorate.support.annotations import signature_of
+
 from ...analysis import callees
 from ...analysis.effects import effects_of
 from ...core import construct

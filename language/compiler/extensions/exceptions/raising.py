@@ -10,18 +10,19 @@ from collections.abc import Iterator
 from enum import EnumMeta
 from typing import Any, NoReturn
 
-from ....base.diagnostics import Code
-from ....declare.records import ORDERS, own_method
-from ....ir import types
-from ....ir.nodes import Expr
-from ....ir.unions import is_mixed
-from ....schema.tables import SpecFeature
-from ....syntax.imports import global_named
-from ....syntax.source import SourceError
-from ....syntax.templates import edited, written
-from ....syntax.wrappers import is_helper, uncached
-from ....values.mutable_records import original_class
-from ....values.tuples import is_record_class
+from quorate.language.base.diagnostics import Code
+from quorate.language.declare.records import ORDERS, own_method
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Expr
+from quorate.language.ir.unions import is_mixed
+from quorate.language.schema.tables import SpecFeature
+from quorate.language.syntax.imports import global_named
+from quorate.language.syntax.source import SourceError
+from quorate.language.syntax.templates import edited, written
+from quorate.language.syntax.wrappers import is_helper, uncached
+from quorate.language.values.mutable_records import original_class
+from quorate.language.values.tuples import is_record_class
+
 from ...analysis.effects import effects_of
 from ...core.builder import Builder
 from ...core.context import SpecReference

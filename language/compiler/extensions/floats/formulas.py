@@ -15,12 +15,13 @@ import statistics
 from collections.abc import Callable, Iterator
 from typing import Any, cast
 
-from ....evaluation.traps import NO_NUMBER
-from ....ir.nodes import Bind, Const, Expr, Local, Op, Stmt
-from ....ir.types import Type
-from ....syntax import idioms
-from ....syntax.scopes import assigned_names, parents_in
-from ....syntax.templates import written
+from quorate.language.evaluation.traps import NO_NUMBER
+from quorate.language.ir.nodes import Bind, Const, Expr, Local, Op, Stmt
+from quorate.language.ir.types import Type
+from quorate.language.syntax import idioms
+from quorate.language.syntax.scopes import assigned_names, parents_in
+from quorate.language.syntax.templates import written
+
 from ...core import construct, symbols
 from ...core.builder import Builder
 from ...core.context import FloatFormula, LoadTimeConstant

@@ -11,14 +11,15 @@ import ast
 import math
 from typing import NoReturn, cast
 
-from ....base.diagnostics import Code
-from ....evaluation.traps import INFINITE, OTHER_TYPE
-from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
-from ....ir.types import BOOL, INT, IntType, Type, is_subtype
-from ....ir.unions import INFINITY, INTS, NUMBERS
-from ....schema import union_annotations
-from ....syntax.scopes import parents_in
-from ....syntax.templates import edited, located, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.evaluation.traps import INFINITE, OTHER_TYPE
+from quorate.language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
+from quorate.language.ir.types import BOOL, INT, IntType, Type, is_subtype
+from quorate.language.ir.unions import INFINITY, INTS, NUMBERS
+from quorate.language.schema import union_annotations
+from quorate.language.syntax.scopes import parents_in
+from quorate.language.syntax.templates import edited, located, written
+
 from ...core import construct, symbols
 from ...core.builder import Builder
 from ...core.context import Retranslate

@@ -6,9 +6,10 @@ import ast
 import math
 from typing import Any
 
-from ....evaluation.traps import NO_NUMBER
-from ....ir.nodes import Expr, Op
-from ....ir.types import IntType, is_subtype
+from quorate.language.evaluation.traps import NO_NUMBER
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import IntType, is_subtype
+
 from ...core import construct, symbols
 from ...core.builder import Builder
 from ...dispatch import hooks

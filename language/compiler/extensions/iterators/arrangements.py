@@ -7,16 +7,17 @@ import itertools
 import math
 from dataclasses import replace
 
-from ....base.diagnostics import Code
-from ....declare.records import ORDERS, own_method
-from ....declare.strings import syntax_of
-from ....evaluation.traps import PAIR_ORDER
-from ....ir.capacity import parts
-from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
-from ....ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
-from ....runtime.collections import Set
-from ....syntax import idioms
-from ....syntax.templates import BUILTIN, edited, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.declare.records import ORDERS, own_method
+from quorate.language.declare.strings import syntax_of
+from quorate.language.evaluation.traps import PAIR_ORDER
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
+from quorate.language.ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
+from quorate.language.runtime.collections import Set
+from quorate.language.syntax import idioms
+from quorate.language.syntax.templates import BUILTIN, edited, written
+
 from ...analysis import aliases, ordering
 from ...analysis.effects import effects_of
 from ...core import construct

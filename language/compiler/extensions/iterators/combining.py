@@ -6,10 +6,11 @@ import ast
 import itertools
 from functools import partial, reduce
 
-from ....base.diagnostics import Code
-from ....ir.nodes import Binder, Const, Expr, Op
-from ....syntax import scopes
-from ....syntax.templates import edited, located
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Binder, Const, Expr, Op
+from quorate.language.syntax import scopes
+from quorate.language.syntax.templates import edited, located
+
 from ...core import construct, symbols
 from ...core.construct import integer, size
 from ...core.context import LazyIterable

@@ -7,12 +7,13 @@ import itertools
 from collections.abc import Callable
 from typing import Any, cast
 
-from ....ir.signatures import element_type
-from ....ir.types import SeqType
-from ....syntax import idioms, scopes
-from ....syntax.forms import appends_to_source
-from ....syntax.scopes import assigned_in, parents_in
-from ....syntax.templates import located, written
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.types import SeqType
+from quorate.language.syntax import idioms, scopes
+from quorate.language.syntax.forms import appends_to_source
+from quorate.language.syntax.scopes import assigned_in, parents_in
+from quorate.language.syntax.templates import located, written
+
 from ...analysis import aliases
 from ...core import symbols
 from ...core.alias_facts import DEQUE, UNKNOWN

@@ -11,10 +11,11 @@ import itertools
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ....base.diagnostics import Code
-from ....evaluation.traps import ENDLESS
-from ....ir.nodes import Binder, Expr, Op
-from ....syntax.templates import edited, located, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.evaluation.traps import ENDLESS
+from quorate.language.ir.nodes import Binder, Expr, Op
+from quorate.language.syntax.templates import edited, located, written
+
 from ...analysis import aliases
 from ...core import construct, symbols
 from ...core.alias_facts import UNKNOWN

@@ -5,11 +5,12 @@ from __future__ import annotations
 import ast
 import itertools
 
-from ....base.diagnostics import Code
-from ....ir.nodes import Binder, Comprehension, Expr, Fold, Op
-from ....ir.types import BOOL
-from ....syntax import scopes
-from ....syntax.scopes import parents_in
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Binder, Comprehension, Expr, Fold, Op
+from quorate.language.ir.types import BOOL
+from quorate.language.syntax import scopes
+from quorate.language.syntax.scopes import parents_in
+
 from ...checks import class_uses
 from ...core import construct
 from ...core.builder import Builder

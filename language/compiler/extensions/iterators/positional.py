@@ -6,13 +6,14 @@ import ast
 import itertools
 from functools import partial
 
-from ....base.diagnostics import Code
-from ....evaluation.traps import NO_NUMBER
-from ....ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
-from ....ir.signatures import element_type
-from ....ir.types import BOOL, IntType, OptionType
-from ....syntax import scopes
-from ....syntax.templates import written
+from quorate.language.base.diagnostics import Code
+from quorate.language.evaluation.traps import NO_NUMBER
+from quorate.language.ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.types import BOOL, IntType, OptionType
+from quorate.language.syntax import scopes
+from quorate.language.syntax.templates import written
+
 from ...analysis import aliases
 from ...core import construct, symbols
 from ...core.builder import Builder

@@ -5,9 +5,10 @@ from __future__ import annotations
 import ast
 import bisect
 
-from ....ir.nodes import Expr, Op, Stmt
-from ....ir.types import Type
-from ....syntax.templates import edited, located
+from quorate.language.ir.nodes import Expr, Op, Stmt
+from quorate.language.ir.types import Type
+from quorate.language.syntax.templates import edited, located
+
 from ...analysis import aliases
 from ...checks import class_uses
 from ...core import construct, symbols

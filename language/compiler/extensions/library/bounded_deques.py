@@ -6,11 +6,12 @@ import ast
 from collections.abc import Iterable
 from typing import NoReturn
 
-from ....base.diagnostics import Code
-from ....ir.types import RecordType, SeqType
-from ....syntax.imports import global_named
-from ....syntax.scopes import parents_in
-from ....syntax.templates import written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.types import RecordType, SeqType
+from quorate.language.syntax.imports import global_named
+from quorate.language.syntax.scopes import parents_in
+from quorate.language.syntax.templates import written
+
 from ...core.builder import Builder
 from ...core.context import Retranslate, SpecReference
 from ...dispatch import hooks

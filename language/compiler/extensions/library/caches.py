@@ -5,11 +5,12 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from ....base.diagnostics import Code
-from ....declare.computed import CachedProperty
-from ....ir.capacity import parts
-from ....ir.nodes import Expr
-from ....ir.walk import inner_types
+from quorate.language.base.diagnostics import Code
+from quorate.language.declare.computed import CachedProperty
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.nodes import Expr
+from quorate.language.ir.walk import inner_types
+
 from ...analysis import aliases
 from ...analysis.effects import own_effects
 from ...core.alias_facts import SAME, UNKNOWN

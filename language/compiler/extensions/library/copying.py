@@ -5,12 +5,13 @@ from __future__ import annotations
 import ast
 import copy
 
-from ....declare.computed import parts_of
-from ....declare.records import spelling
-from ....ir.capacity import parts
-from ....ir.nodes import Apply, Expr, Op
-from ....ir.types import Type
-from ....ir.walk import inner_types
+from quorate.language.declare.computed import parts_of
+from quorate.language.declare.records import spelling
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.nodes import Apply, Expr, Op
+from quorate.language.ir.types import Type
+from quorate.language.ir.walk import inner_types
+
 from ...analysis import aliases
 from ...checks.sharing import may_be_twice
 from ...core import symbols

@@ -6,11 +6,12 @@ import ast
 from collections import Counter
 from typing import Any, cast
 
-from ....base.diagnostics import Code
-from ....ir import dicts
-from ....ir.nodes import Expr, Op, Stmt
-from ....ir.types import INT, Type
-from ....syntax.templates import written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir import dicts
+from quorate.language.ir.nodes import Expr, Op, Stmt
+from quorate.language.ir.types import INT, Type
+from quorate.language.syntax.templates import written
+
 from ...analysis import ordering
 from ...changes import dict_changes
 from ...core import symbols

@@ -13,12 +13,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from ....base.diagnostics import Code
-from ....declare.dict_families import family_of
-from ....declare.members import AnnotationError
-from ....ir import dicts
-from ....ir.analysis.definedness import KnownFacts, reads
-from ....ir.nodes import (
+from quorate.language.base.diagnostics import Code
+from quorate.language.declare.dict_families import family_of
+from quorate.language.declare.members import AnnotationError
+from quorate.language.ir import dicts
+from quorate.language.ir.analysis.definedness import KnownFacts, reads
+from quorate.language.ir.nodes import (
     Action,
     Apply,
     Assign,
@@ -42,10 +42,19 @@ from ....ir.nodes import (
     Stmt,
     Var,
 )
-from ....ir.types import BOOL, DictType, SeqType, Type, is_subtype
-from ....ir.walk import bare, children, find, locals_bound, parts_of, rewritten, statements_of
-from ....schema.dict_annotations import as_initial
-from ....syntax.scopes import assigned_names
+from quorate.language.ir.types import BOOL, DictType, SeqType, Type, is_subtype
+from quorate.language.ir.walk import (
+    bare,
+    children,
+    find,
+    locals_bound,
+    parts_of,
+    rewritten,
+    statements_of,
+)
+from quorate.language.schema.dict_annotations import as_initial
+from quorate.language.syntax.scopes import assigned_names
+
 from ...core import construct
 from ...core.builder import Builder
 from ...core.ir_paths import path_of, store_of

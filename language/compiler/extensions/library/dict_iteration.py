@@ -11,14 +11,15 @@ import ast
 from dataclasses import replace
 from functools import lru_cache
 
-from ....base.diagnostics import Code
-from ....ir import dicts
-from ....ir.analysis.definedness import reads
-from ....ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Stmt, Var
-from ....ir.types import DictType, RecordType
-from ....ir.walk import bare, find, locals_bound, statements_of
-from ....schema.tables import SpecFeature
-from ....syntax.templates import edited, noted, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir import dicts
+from quorate.language.ir.analysis.definedness import reads
+from quorate.language.ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Stmt, Var
+from quorate.language.ir.types import DictType, RecordType
+from quorate.language.ir.walk import bare, find, locals_bound, statements_of
+from quorate.language.schema.tables import SpecFeature
+from quorate.language.syntax.templates import edited, noted, written
+
 from ...analysis import aliases
 from ...changes import dict_loops
 from ...core import ir_paths

@@ -10,10 +10,11 @@ from functools import lru_cache
 from itertools import pairwise, product
 from typing import Any
 
-from ....base.diagnostics import Code
-from ....ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op
-from ....ir.types import BOOL, EnumType, IntType, SeqType, is_string
-from ....values.enums import members_of
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op
+from quorate.language.ir.types import BOOL, EnumType, IntType, SeqType, is_string
+from quorate.language.values.enums import members_of
+
 from ...core import construct
 from ...core.builder import Builder
 from ...dispatch import hooks

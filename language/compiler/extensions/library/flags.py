@@ -8,10 +8,11 @@ from collections.abc import Callable
 from enum import Flag
 from typing import Any
 
-from ....base.diagnostics import Code
-from ....ir.nodes import Const, Expr
-from ....ir.types import EnumType
-from ....values.enums import members_of
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir.nodes import Const, Expr
+from quorate.language.ir.types import EnumType
+from quorate.language.values.enums import members_of
+
 from ...core import symbols
 from ...core.builder import Builder
 from ...core.typing_rules import describe

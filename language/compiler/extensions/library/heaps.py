@@ -6,16 +6,25 @@ import ast
 import heapq
 from typing import Any, cast
 
-from ....base.diagnostics import Code
-from ....evaluation.traps import EMPTY_HEAP
-from ....ir.nodes import Binder, Const, Expr, If, Local, Op
-from ....ir.signatures import element_type
-from ....ir.types import IntType, NodeType, RecordType, SeqType, Type, is_mutable, is_string
-from ....ir.walk import inner_types
-from ....schema.tables import SpecFeature
-from ....syntax import scopes
-from ....syntax.imports import global_named
-from ....syntax.templates import edited, located, noted, written
+from quorate.language.base.diagnostics import Code
+from quorate.language.evaluation.traps import EMPTY_HEAP
+from quorate.language.ir.nodes import Binder, Const, Expr, If, Local, Op
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.types import (
+    IntType,
+    NodeType,
+    RecordType,
+    SeqType,
+    Type,
+    is_mutable,
+    is_string,
+)
+from quorate.language.ir.walk import inner_types
+from quorate.language.schema.tables import SpecFeature
+from quorate.language.syntax import scopes
+from quorate.language.syntax.imports import global_named
+from quorate.language.syntax.templates import edited, located, noted, written
+
 from ...analysis import aliases, ordering
 from ...changes import in_place
 from ...core import construct, symbols

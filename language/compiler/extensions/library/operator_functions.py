@@ -6,9 +6,10 @@ import ast
 import operator
 from typing import Any
 
-from ....ir.nodes import Expr, Op
-from ....ir.types import Type
-from ....syntax.templates import edited, written
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import Type
+from quorate.language.syntax.templates import edited, written
+
 from ...core import construct
 from ...core.builder import Builder
 from ...core.context import LoadTimeConstant

@@ -6,11 +6,12 @@ import ast
 from collections import OrderedDict
 from typing import cast
 
-from ....base.diagnostics import Code
-from ....ir import dicts
-from ....ir.nodes import Apply, Expr, Op, Stmt
-from ....ir.types import DictType, MapType, Type
-from ....syntax.templates import written
+from quorate.language.base.diagnostics import Code
+from quorate.language.ir import dicts
+from quorate.language.ir.nodes import Apply, Expr, Op, Stmt
+from quorate.language.ir.types import DictType, MapType, Type
+from quorate.language.syntax.templates import written
+
 from ...analysis import aliases
 from ...changes import dict_changes, stores
 from ...core import construct, symbols

@@ -8,11 +8,12 @@ import math
 import operator
 from collections.abc import Callable
 
-from ....ir.nodes import Apply, Bind, Do, Expr, Local, Op
-from ....ir.signatures import element_type
-from ....ir.types import BoolType, IntType, RecordType, SetType, Type
-from ....ir.walk import bare, locals_read, rewritten
-from ....syntax.forms import SET_FUNCTIONS
+from quorate.language.ir.nodes import Apply, Bind, Do, Expr, Local, Op
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.types import BoolType, IntType, RecordType, SetType, Type
+from quorate.language.ir.walk import bare, locals_read, rewritten
+from quorate.language.syntax.forms import SET_FUNCTIONS
+
 from ...analysis import ordering
 from ...core import construct
 from ...core.builder import Builder

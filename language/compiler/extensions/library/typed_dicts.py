@@ -12,18 +12,19 @@ from dataclasses import replace
 from itertools import combinations
 from typing import Any
 
-from ....base.diagnostics import Code
-from ....declare.records import default_of, has_identity
-from ....declare.strings import named_strings
-from ....ir import dicts, types
-from ....ir.capacity import StringFact
-from ....ir.nodes import UNTESTED, Apply, Expr, Op, Stmt
-from ....ir.walk import inner_types
-from ....schema.tables import SpecFeature
-from ....syntax import scopes
-from ....syntax.templates import edited, located, noted, written
-from ....values.mutable_records import FrozenEntries, unnamed_entries
-from ....values.tuples import field_names
+from quorate.language.base.diagnostics import Code
+from quorate.language.declare.records import default_of, has_identity
+from quorate.language.declare.strings import named_strings
+from quorate.language.ir import dicts, types
+from quorate.language.ir.capacity import StringFact
+from quorate.language.ir.nodes import UNTESTED, Apply, Expr, Op, Stmt
+from quorate.language.ir.walk import inner_types
+from quorate.language.schema.tables import SpecFeature
+from quorate.language.syntax import scopes
+from quorate.language.syntax.templates import edited, located, noted, written
+from quorate.language.values.mutable_records import FrozenEntries, unnamed_entries
+from quorate.language.values.tuples import field_names
+
 from ...analysis import aliases
 from ...analysis.aliases import may_be_live
 from ...analysis.effects import effects_of

@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ....evaluation.traps import NO_ELEMENT, place_name
-from ....ir.analysis.definedness import FITS
-from ....ir.nodes import (
+from quorate.language.evaluation.traps import NO_ELEMENT, place_name
+from quorate.language.ir.analysis.definedness import FITS
+from quorate.language.ir.nodes import (
     Apply,
     Assign,
     Bind,
@@ -29,9 +29,17 @@ from ....ir.nodes import (
     Stmt,
     Var,
 )
-from ....ir.signatures import element_type
-from ....ir.types import BOOL, BagType, IntType, OptionType, SeqType
-from ....ir.walk import locals_bound, locals_read, mapped, rewritten, state_written, statements_of
+from quorate.language.ir.signatures import element_type
+from quorate.language.ir.types import BOOL, BagType, IntType, OptionType, SeqType
+from quorate.language.ir.walk import (
+    locals_bound,
+    locals_read,
+    mapped,
+    rewritten,
+    state_written,
+    statements_of,
+)
+
 from ...core import construct
 from ...core.builder import Builder
 from ...passes import early_stops

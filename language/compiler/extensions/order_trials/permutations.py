@@ -13,10 +13,16 @@ import itertools
 import math
 from collections.abc import Callable
 
-from ....evaluation.traps import MOST_ORDERED, MOST_ORDERS, ORDER_MATTERS, TOO_MANY_ORDERS
-from ....ir import nodes
-from ....ir.analysis.definedness import FITS
-from ....ir.types import BOOL, IntType
+from quorate.language.evaluation.traps import (
+    MOST_ORDERED,
+    MOST_ORDERS,
+    ORDER_MATTERS,
+    TOO_MANY_ORDERS,
+)
+from quorate.language.ir import nodes
+from quorate.language.ir.analysis.definedness import FITS
+from quorate.language.ir.types import BOOL, IntType
+
 from ...analysis.ordering import OrderTracker
 from ...core import construct
 from ...core.builder import Builder

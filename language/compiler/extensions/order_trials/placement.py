@@ -5,12 +5,25 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, TypeVar, cast
 
-from ....evaluation.traps import MOST_ORDERS
-from ....ir import dicts
-from ....ir.capacity import parts
-from ....ir.nodes import Action, Bind, Binder, Choose, Do, For, If, Local, Refinement, Require, Stmt
-from ....ir.types import BOOL, SeqType
-from ....ir.walk import has_choice, locals_bound, locals_read, mapped, statements_of
+from quorate.language.evaluation.traps import MOST_ORDERS
+from quorate.language.ir import dicts
+from quorate.language.ir.capacity import parts
+from quorate.language.ir.nodes import (
+    Action,
+    Bind,
+    Binder,
+    Choose,
+    Do,
+    For,
+    If,
+    Local,
+    Refinement,
+    Require,
+    Stmt,
+)
+from quorate.language.ir.types import BOOL, SeqType
+from quorate.language.ir.walk import has_choice, locals_bound, locals_read, mapped, statements_of
+
 from ...analysis.ordering import OrderTracker
 from ...core import construct
 from ...core.builder import Builder

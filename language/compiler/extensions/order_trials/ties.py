@@ -9,9 +9,22 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar, cast
 
-from ....ir.capacity import is_open
-from ....ir.nodes import Action, Apply, Bind, Do, Expr, For, If, Local, Op, Refinement, Stmt
-from ....ir.walk import locals_read, rewritten, statements_of
+from quorate.language.ir.capacity import is_open
+from quorate.language.ir.nodes import (
+    Action,
+    Apply,
+    Bind,
+    Do,
+    Expr,
+    For,
+    If,
+    Local,
+    Op,
+    Refinement,
+    Stmt,
+)
+from quorate.language.ir.walk import locals_read, rewritten, statements_of
+
 from ...analysis.ordering import OrderTracker
 from ...core.context import CompileUnit, LoopKey, loop_key
 

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from enum import Enum, auto
 from typing import Any, NamedTuple
 
-from ....base.kinds import SourceSpan
+from quorate.language.base.kinds import SourceSpan
+
 from ...core import terms
 from ...core.specification import ConfiguredModule
 from ...core.terms import Term

@@ -9,10 +9,10 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from ....base.kinds import SourceSpan, TrapKind
-from ....ir import nodes, types
-from ....ir.nodes import Apply, Const, Expr, Local, Op, Stmt
-from ....ir.types import BOOL, Type
+from quorate.language.base.kinds import SourceSpan, TrapKind
+from quorate.language.ir import nodes, types
+from quorate.language.ir.nodes import Apply, Const, Expr, Local, Op, Stmt
+from quorate.language.ir.types import BOOL, Type
 
 T = TypeVar("T")
 

@@ -7,8 +7,9 @@ from collections.abc import Callable, Hashable, Mapping
 from functools import partial
 from typing import TypeVar
 
-from ....ir.nodes import Apply, Bind, Choose, Const, Expr, If, Op, Require, Stmt
-from ....ir.types import BOOL, UnionType
+from quorate.language.ir.nodes import Apply, Bind, Choose, Const, Expr, If, Op, Require, Stmt
+from quorate.language.ir.types import BOOL, UnionType
+
 from ...core.order import ValueOrder
 from ...core.values import FALSE, TRUE, Value, function_of
 from ..hints import Hints

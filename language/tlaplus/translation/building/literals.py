@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....ir.nodes import Expr, Op
+from quorate.language.ir.nodes import Expr, Op
+
 from ...core.values import TRUE, Value, function_of, pairs_of
 from ..inference.encoding import member_name, option_of, pair_of, type_of, variant_of
 from ..inference.shapes import (

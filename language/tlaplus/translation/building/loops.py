@@ -11,11 +11,12 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 
-from ....ir import nodes, types
-from ....ir.nodes import Binder, Choose, Comprehension, Expr, Fold, Op, Require, Stmt
-from ....ir.signatures import max_size
-from ....ir.types import BOOL, Type
-from ....ir.walk import find, locals_bound, locals_read, mapped, statements_of
+from quorate.language.ir import nodes, types
+from quorate.language.ir.nodes import Binder, Choose, Comprehension, Expr, Fold, Op, Require, Stmt
+from quorate.language.ir.signatures import max_size
+from quorate.language.ir.types import BOOL, Type
+from quorate.language.ir.walk import find, locals_bound, locals_read, mapped, statements_of
+
 from ..inference.encoding import shared
 from .builder import NO, YES, Builder, after
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
-from ....ir.nodes import Expr, Local
+from quorate.language.ir.nodes import Expr, Local
+
 from ...core.values import Value
 from ..inference.shapes import Shape
 from .builder import Arm, Block

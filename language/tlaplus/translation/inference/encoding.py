@@ -7,11 +7,12 @@ from functools import cache
 from hashlib import blake2b
 from typing import TypeVar, cast
 
-from ....ir import types
-from ....ir.types import Type
-from ....values.core import FrozenMap, Text
-from ....values.tuples import Row
-from ....values.universe import Universe
+from quorate.language.ir import types
+from quorate.language.ir.types import Type
+from quorate.language.values.core import FrozenMap, Text
+from quorate.language.values.tuples import Row
+from quorate.language.values.universe import Universe
+
 from ...core.values import FALSE, TRUE, Value, function_of, pairs_of
 from .lattice import join
 from .shapes import (

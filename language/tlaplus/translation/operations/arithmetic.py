@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from ....ir.nodes import Expr, Op
-from ....ir.signatures import natural_type
-from ....ir.types import BOOL, IntType
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.signatures import natural_type
+from quorate.language.ir.types import BOOL, IntType
+
 from ..building.builder import NO, YES, Undefined
 from ..building.context import Context
 from ..building.symbolic import Known, Symbolic

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from ....ir.nodes import Expr, Op
-from ....ir.types import BOOL
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import BOOL
+
 from ...core.values import function_of
 from ..building.builder import NO, YES
 from ..building.context import Context, identity

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from ....ir import types
-from ....ir.nodes import Binder, Comprehension, Expr, Fold, Op
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Binder, Comprehension, Expr, Fold, Op
+
 from ..building import loops
 from ..building.builder import NO, YES, Undefined
 from ..building.context import Context, has_cases, identity, unnarrowed

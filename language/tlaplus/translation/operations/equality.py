@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from ....ir.nodes import Expr, Op
-from ....ir.types import BOOL
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import BOOL
+
 from ..building.builder import NO, YES, Undefined
 from ..building.context import Context, has_cases, identity
 from ..building.symbolic import Computed, Fields, Known, Symbolic

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from ....ir.nodes import Expr, Local, Op
-from ....ir.types import BOOL
+from quorate.language.ir.nodes import Expr, Local, Op
+from quorate.language.ir.types import BOOL
+
 from ...core.values import function_of
 from ..building import loops
 from ..building.builder import NO, YES, Undefined

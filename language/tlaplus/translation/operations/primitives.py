@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial, reduce
 
-from ....ir.nodes import Expr, Op
+from quorate.language.ir.nodes import Expr, Op
+
 from ..building.builder import YES
 from ..building.context import Context
 from ..building.symbolic import Listed, Symbolic

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from ....ir import types
-from ....ir.nodes import Expr, Local, Op
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Expr, Local, Op
+
 from ..building import loops
 from ..building.builder import NO, YES
 from ..building.context import Context

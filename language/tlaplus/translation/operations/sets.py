@@ -6,9 +6,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import combinations
 
-from ....ir import types
-from ....ir.nodes import Expr, Op
-from ....ir.types import BOOL
+from quorate.language.ir import types
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import BOOL
+
 from ..building import loops
 from ..building.builder import NO, YES, Unreachable
 from ..building.context import Context

@@ -6,8 +6,9 @@ import math
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from ....ir.nodes import Expr, Op
-from ....ir.types import BOOL
+from quorate.language.ir.nodes import Expr, Op
+from quorate.language.ir.types import BOOL
+
 from ...core.values import Value
 from ..building import loops
 from ..building.builder import NO, YES, NotTranslatable

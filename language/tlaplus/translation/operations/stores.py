@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ....ir import nodes
-from ....ir.nodes import Change, Op, Stmt
-from ....ir.walk import find, rewritten, state_read, state_written
+from quorate.language.ir import nodes
+from quorate.language.ir.nodes import Change, Op, Stmt
+from quorate.language.ir.walk import find, rewritten, state_read, state_written
+
 from ..building import loops
 from ..building.builder import Arm
 from ..building.context import Context, identity

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from types import ModuleType
 
-from ......language.base.sources import module_syntax
+from quorate.language.base.sources import module_syntax
 
 
 def followed_key(adapter: ModuleType) -> str:

@@ -7,23 +7,24 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import deepcopy
 from typing import NamedTuple
 
-from ......harness.adapter import Control
-from ......harness.lockstep.result_record import ReturningRun
-from ......harness.lockstep.session_run import (
+from quorate.harness.adapter import Control
+from quorate.harness.lockstep.result_record import ReturningRun
+from quorate.harness.lockstep.session_run import (
     InlineExecutor,
     ReasonParts,
     ReplayStopped,
     SessionRun,
     with_strings,
 )
-from ......language.instance import Instance
-from ......language.ir.capacity import CapacityLimitReached
-from ......language.values.core import State
-from ......language.values.labels import Label, Trap
-from ......support.omissions import Omission, OmissionKind
-from ......support.plurals import counted
-from ......traces.partial_states import Named
-from ......traces.trace import KeyedSteps, Outcome, stored
+from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import KeyedSteps, Outcome, stored
+
 from ...result import Divergence
 from ..drawing import SpecRun
 from ..driving import CodeUnderTest, RunCounts

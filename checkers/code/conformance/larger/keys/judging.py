@@ -7,15 +7,16 @@ from functools import lru_cache
 from operator import methodcaller
 from typing import Any, NamedTuple
 
-from ......harness.adapter import AnyAdapter
-from ......harness.lockstep.results import SpecResults
-from ......language.instance import Instance
-from ......language.ir.nodes import Kind
-from ......language.retries import AutoCapacityEvaluator
-from ......language.values.core import State
-from ......language.values.labels import Label, Transition, Trap
-from ......traces.differences import FieldDiff, state_differences
-from ......traces.partial_states import Named
+from quorate.harness.adapter import AnyAdapter
+from quorate.harness.lockstep.results import SpecResults
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.partial_states import Named
+
 from ..drawing import SpecRun
 
 SHARED_KINDS = Kind.CRASH, Kind.RESTART, Kind.PARTITION, Kind.HEAL

@@ -9,18 +9,19 @@ from functools import partial
 from itertools import cycle
 from operator import eq
 
-from ......harness.adapter import Adapter, Control, KeyedAdapter
-from ......harness.coroutines import strict_awaiting
-from ......harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult, omitting
-from ......language.instance import Instance
-from ......language.values.core import State
-from ......language.values.labels import Label
-from ......support.errors import UsageError
-from ......support.limits import NO_DEADLINE
-from ......support.omissions import Omission
-from ......support.shrinking import shrink
-from ......support.suggestions import unknown
-from ......traces.trace import KeyedSteps, Outcome, Trace, TraceMeta, stored
+from quorate.harness.adapter import Adapter, Control, KeyedAdapter
+from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult, omitting
+from quorate.language.instance import Instance
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+from quorate.support.errors import UsageError
+from quorate.support.limits import NO_DEADLINE
+from quorate.support.omissions import Omission
+from quorate.support.shrinking import shrink
+from quorate.support.suggestions import unknown
+from quorate.traces.trace import KeyedSteps, Outcome, Trace, TraceMeta, stored
+
 from ...result import DivergenceGroup
 from ..drawing import RunPlan
 from ..driving import CodeUnderTest, RunCounts
