@@ -37,7 +37,7 @@ class TerminalObserver(Observer):
 
     def idle(self) -> None:
         if not self._is_piped:  # The wait is long enough to load what prints the result.
-            import_module("...traces.display.render", __package__)
+            import_module("quorate.traces.display.render")
 
 
 def say(text: str) -> None:

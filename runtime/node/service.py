@@ -134,8 +134,8 @@ def find(protocol: str) -> type[NodeService]:
     if source:
         found = getattr(_load(source), name, None)
     elif protocol in built_in():
-        module = f"...implementations.{protocol.replace('-', '_')}.serving"
-        found = importlib.import_module(module, __package__).service
+        module = f"quorate.implementations.{protocol.replace('-', '_')}.serving"
+        found = importlib.import_module(module).service
     else:
         known = ", ".join(built_in())
         raise ConfigError(f"no protocol {protocol[:80]!r}: give FILE.py:NAME, or one of {known}")

@@ -25,6 +25,7 @@ from quorate.api.catalog.built_in import adapter_of
 
 MAX_FILE_LINES = 800
 MAX_MODULES = 25
+MAX_DOTS = 3
 MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of the library, the language, or a core with its events and messages
 
@@ -128,14 +129,14 @@ MACHINE_PATH = re.compile(
 
 
 class Import(NamedTuple):
-    """One import: the line, the dotted name it asks for, how it was written.
+    """One import: the line, the dotted name it asks for, and its leading dots.
 
     `typing` is true below `if TYPE_CHECKING`: the type checker sees it, Python does not.
     """
 
     line: int
     target: str
-    relative: bool
+    dots: int
     typing: bool
 
 
@@ -180,14 +181,14 @@ def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
     for node in nodes:
         if isinstance(node, ast.Import):
             for alias in node.names:
-                yield Import(node.lineno, alias.name, False, node in typing)
+                yield Import(node.lineno, alias.name, 0, node in typing)
         elif isinstance(node, ast.ImportFrom):
             module = node.module or ""
             if node.level:
                 above = package[: len(package) - node.level + 1]
                 module = ".".join(["quorate", *above, *([module] if module else [])])
             for name in (module, *(f"{module}.{alias.name}" for alias in node.names)):
-                yield Import(node.lineno, name, bool(node.level), node in typing)
+                yield Import(node.lineno, name, node.level, node in typing)
 
 
 def _statements(tree: ast.AST) -> list[ast.AST]:
@@ -225,20 +226,33 @@ def layering(root: Path) -> list[str]:
         allowed = LAYERS[layer]
         if allowed is EVERYTHING:
             continue
-        for line, target, relative, _ in set(imports_of(root, path)):
+        for line, target, *_ in set(imports_of(root, path)):
             head, _, rest = target.partition(".")
             if head != "quorate":
                 if layer in STANDARD_LIBRARY_ONLY and head not in sys.stdlib_module_names:
                     found.append(f"{where}:{line}: a core uses the standard library only: {target}")
                 continue
-            if not relative:
-                found.append(f"{where}:{line}: import inside the package relatively: {target}")
             other = layer_of(rest)
             hook = rest == "moved" and "." not in name
             if name.startswith(f"{rest}."):  # `from .. import module` is judged by the module
                 continue
             if rest and other != layer and other not in allowed and not hook:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
+    return sorted(found)
+
+
+def import_style(root: Path) -> list[str]:
+    """Relative imports that leave their top folder or climb far, and absolute ones in a model."""
+    found = set()
+    for path in python_files(root):
+        where = path.relative_to(root)
+        most_dots = min(MAX_DOTS, len(where.parent.parts))
+        for line, target, dots, _ in imports_of(root, path):
+            if where.parts[0] == "models":
+                if not dots and target.partition(".")[0] == "quorate":
+                    found.add(f"{where}:{line}: a model imports relatively")
+            elif dots > most_dots:
+                found.add(f"{where}:{line}: write this import as `quorate.…`")
     return sorted(found)
 
 

@@ -17,6 +17,7 @@ Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
     repository.layering_in_strings,
+    repository.import_style,
     repository.plain_engine,
     repository.handlers,
     repository.circles,
@@ -55,7 +56,7 @@ def tree(tmp_path: Path) -> Path:
     write(tmp_path, "language/words.py", "import numba\n")
     write(tmp_path, "language/py.typed", "")
     write(tmp_path, "cli/__init__.py", '"""The command."""\n')
-    write(tmp_path, "cli/main.py", "from ..language import words\nfrom . import f\n")
+    write(tmp_path, "cli/main.py", "from quorate.language import words\nfrom . import f\n")
     write(tmp_path, "cli/py.typed", "")
     return tmp_path
 
@@ -77,7 +78,12 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "language/x.py", "from ..cli import main\n", "may not import cli"),
         (repository.layering, "language/x.py", "from .. import cli\n", "may not import cli"),
         (repository.layering, "language/a/x.py", "from ...models import y\n", "import models"),
-        (repository.layering, "models/x.py", "from quorate.language import y\n", "relatively"),
+        (repository.layering, "language/x.py", "from quorate.cli import m\n", "may not import cli"),
+        (repository.layering, "language/x.py", "from quorate import cli\n", "may not import cli"),
+        (repository.import_style, "models/x.py", "from quorate.language import y\n", "relatively"),
+        (repository.import_style, "cli/x.py", "from ..language import y\n", "x.py:1: write"),
+        (repository.import_style, "cli/a/b/c/x.py", "from ....main import y\n", "x.py:1: write"),
+        (repository.circles, "language/words.py", "from quorate.cli.main import f\n", "cli.main"),
         (repository.layering, "checkers/x.py", "from ..models import y\n", "import models"),
         (repository.layering, "checkers/x.py", "def f():\n  from .. import models\n", "models"),
         (repository.layering, "implementations/a/x.py", "import numba\n", "standard library"),
