@@ -27,7 +27,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.cli.terminal.status import outcome, quit_with
 from quorate.language import Instance
-from quorate.language.tla.module import TlcChecks, write_module
+from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.support.results import Status
 

@@ -28,7 +28,7 @@ from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
 from quorate.cli.commands.export import module_of
 from quorate.language import Instance
-from quorate.language.tla.module import TlaModule
+from quorate.language.tla_export.module import TlaModule
 
 from . import tlc
 from .baselines import promela

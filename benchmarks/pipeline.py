@@ -15,9 +15,9 @@ from pathlib import Path
 from quorate.api.catalog.registry import manifests
 from quorate.api.judging.parallel import judge_all
 from quorate.api.judging.specs import SpecCheckJob, cases_of
-from quorate.checkers.specs.explorer.jit.cache import cache_directory
 from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
 from quorate.reports.judged import CiVerdict
+from quorate.support.cache import cache_directory
 
 MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")
 

@@ -28,7 +28,7 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.cli.commands.export import module_of
 from quorate.language.ir.nodes import PropertyKind
-from quorate.language.tla.module import TlaModule
+from quorate.language.tla_export.module import TlaModule
 from quorate.support.errors import UsageError
 
 from .measure import StateCounts, timed

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from importlib.util import MAGIC_NUMBER
 from typing import Any
 
-from quorate.checkers.specs.explorer.jit import cache
+from quorate.support import cache
 
 
 @contextlib.contextmanager

@@ -6,6 +6,7 @@ from quorate import moved  # noqa: F401 - keeps old import paths working
 from quorate.support.errors import UsageError
 
 from .base.diagnostics import SpecErrors
+from .collections.collections import Bag
 from .declare.code_rules import derives, for_nodes, recovers
 from .declare.declarations import (
     action,
@@ -53,16 +54,15 @@ from .declare.temporal import (
     weak_fairness,
 )
 from .process.declaration import point, process
-from .runtime.collections import Bag
 from .spec import Spec
 from .values.core import Node
 from .values.reported import CannotJudge, from_client
 
 if TYPE_CHECKING:
+    from .collections.author_types import Map, Nodes, OrderedNodes, Seq, Set
     from .instance import Instance, instantiate
-    from .runtime.author_types import Map, Nodes, OrderedNodes, Seq, Set
 else:
-    from .runtime.collections import Map, Nodes, OrderedNodes, Seq, Set
+    from .collections.collections import Map, Nodes, OrderedNodes, Seq, Set
 
     def __getattr__(name):
         """Import the compiler only for those who ask for it."""

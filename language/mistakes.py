@@ -26,12 +26,12 @@ from .base.caches import depends_on_globals
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
 from .base.kinds import SourceSpan
 from .base.sources import class_file
+from .collections.collections import Nodes
 from .declare.declarations import mark_of
 from .declare.flaws import with_flaws
 from .declare.parts import NamedMixin
 from .declare.processes import expansion_of
 from .declare.temporal import FairnessDeclaration, strong_fairness, weak_fairness
-from .runtime.collections import Nodes
 from .spec import Spec
 
 _MODELS = Path(__file__).parent.parent / "models"

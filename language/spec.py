@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Any, cast
 from quorate.support.annotations import annotations_of, signature_of
 
 from .base.sources import note_class_file
+from .collections.collections import Nodes
 from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
 from .process.declaration import ProcessMethod
-from .runtime.collections import Nodes
 from .values.core import Node, State
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from quorate.language.collections.frozen import freeze
 from quorate.language.cpython.views import ObjectView, as_viewed
-from quorate.language.runtime.frozen import freeze
 from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
 from quorate.language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from quorate.language.values.mutable_records import original_class

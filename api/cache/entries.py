@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 from typing import TypeVar
 
-from quorate.checkers.specs.explorer.jit.cache import cache_directory, read, write
+from quorate.support.cache import cache_directory, read, write
 from quorate.support.installation import ROOT, TOOL_PACKAGES
 
 from ..catalog.model import Model

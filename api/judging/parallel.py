@@ -117,9 +117,9 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
 def _prepare(*, code: bool) -> None:
     """Load the explorer once, and what tests of `code` need, so that forked workers inherit it."""
     from quorate.checkers.specs.explorer import check  # noqa: F401
-    from quorate.checkers.specs.explorer.jit.cache import say_if_closed
     from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
     from quorate.language.compiler import translation  # noqa: F401
+    from quorate.support.cache import say_if_closed
     from quorate.traces import itf  # noqa: F401
 
     if code:

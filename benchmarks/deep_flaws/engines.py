@@ -25,7 +25,7 @@ from quorate.checkers.specs.stateful.swarm.search import SwarmSearch
 from quorate.checkers.specs.stateful.walk import RandomWalk
 from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
-from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support import limits
 from quorate.support.programs import SupervisedProcess
 

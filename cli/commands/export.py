@@ -26,7 +26,7 @@ from quorate.language.declare.assumptions import sentence
 from quorate.language.instance import Instance
 from quorate.language.ir.capacity import parts
 from quorate.language.ir.types import INT
-from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
 from quorate.support.files import write_whole

@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from quorate.checkers.specs.explorer.jit import cache
+from quorate.support import cache
 from quorate.support.installation import ROOT
 
 from .names import ModelCompletions

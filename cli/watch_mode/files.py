@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from quorate.api.catalog.loading import project_root
-from quorate.checkers.specs.explorer.jit.cache import cache_directory
+from quorate.support.cache import cache_directory
 from quorate.support.installation import ROOT
 
 Stamp = list[int] | list[str] | None

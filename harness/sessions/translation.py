@@ -9,9 +9,9 @@ from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
 from quorate.language import Node, Spec
+from quorate.language.collections.frozen import freeze
 from quorate.language.ir import types
 from quorate.language.ir.unions import is_mixed
-from quorate.language.runtime.frozen import freeze
 from quorate.language.schema.shape import SpecSchema, parameter_attributes, shape_of
 from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
 from quorate.language.values.frozen_dicts import CLASSES

@@ -7,8 +7,8 @@ import shutil
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate.checkers.specs.explorer.jit.cache import cache_directory
 from quorate.support import programs
+from quorate.support.cache import cache_directory
 from quorate.support.errors import UsageError
 
 GOPATH = Path("/usr/share/gocode")

@@ -8,9 +8,9 @@ from types import FrameType
 from typing import Any
 
 from ..base.failures import ActionDisabled
+from ..collections.collections import Seq
+from ..collections.frozen import FrozenSeq
 from ..declare.declarations import StepContext
-from ..runtime.collections import Seq
-from ..runtime.frozen import FrozenSeq
 from ..values.core import Value
 from .objects import StateRestorer
 from .probes import ParameterProbe, probing

@@ -16,8 +16,15 @@ from functools import cached_property
 from itertools import combinations, product
 from typing import Any
 
-from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap, freeze, out_of_bound
+from ..collections.collections import Bag, Map, Seq, Set
+from ..collections.frozen import (
+    EmptyCollection,
+    FrozenSeq,
+    FrozenSet,
+    UniformMap,
+    freeze,
+    out_of_bound,
+)
 from ..values.core import FrozenBag, FrozenMap, Node
 from ..values.tuples import assembled, is_row
 from .library import (

@@ -15,7 +15,7 @@ from functools import cached_property
 from types import CellType
 from typing import Any
 
-from ..runtime.frozen import MutableCollection
+from ..collections.frozen import MutableCollection
 from .object_structure import LOCKS, attributes_of, is_written_in_python
 from .reachable_code import ReachableCode, has_identity
 

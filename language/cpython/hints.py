@@ -14,12 +14,12 @@ from typing import Any
 
 from quorate.support.annotations import annotations_of, without_aliases
 
+from ..collections.collections import Bag, Map, Nodes, Seq, Set
 from ..declare.binding import integers_of
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import evaluated, member_class, type_variables
 from ..declare.records import options_of
 from ..declare.strings import named_strings
-from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import as_dataclass, field_names, is_record_class

@@ -7,8 +7,8 @@ from enum import IntEnum, auto
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
-from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import (
+from ..collections.collections import Bag, Map, Seq, Set
+from ..collections.frozen import (
     EmptyCollection,
     FrozenSeq,
     FrozenSet,

@@ -18,8 +18,8 @@ from typing import Any
 
 from quorate.support.annotations import annotations_of
 
-from ..runtime.collections import Bag, Map, Nodes, Seq, Set
-from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
+from ..collections.collections import Bag, Map, Nodes, Seq, Set
+from ..collections.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
 from .library import is_frozen
 

@@ -14,8 +14,8 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import FrozenSet
+from ..collections.collections import Bag, Map, Seq, Set
+from ..collections.frozen import FrozenSet
 from ..values.core import FrozenMap
 from .library import SetVariableValue
 

@@ -16,6 +16,7 @@ from quorate.support.annotations import annotations_of
 
 from ..base.caches import depends_on_globals
 from ..base.kinds import Durability, SourceSpan
+from ..collections.frozen import EmptyCollection, UniformMap
 from ..declare.assumptions import AssumptionError, require_assumptions
 from ..declare.binding import bind, node_sets
 from ..declare.computed import CachedProperty, ComputedDefault, parts_of
@@ -36,7 +37,6 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.temporal import FairnessDeclaration
-from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node, State
 from ..values.labels import Trapped
 from .copies import StateCollectionCopies

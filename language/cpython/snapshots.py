@@ -19,8 +19,8 @@ from itertools import chain
 from operator import attrgetter
 from typing import Any, cast
 
+from ..collections.collections import Bag, Map, Seq, Set
 from ..machine import NestingError
-from ..runtime.collections import Bag, Map, Seq, Set
 from ..values.core import Text
 from ..values.tuples import Row
 from .library import SetVariableValue, WatchedSet, held, is_frozen

@@ -17,8 +17,8 @@ from pathlib import PurePath
 from typing import Any, cast
 from uuid import UUID
 
-from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
+from ..collections.collections import Bag, Map, Seq, Set
+from ..collections.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
 from ..values.tuples import Row, assembled, field_names, has_fields, is_row

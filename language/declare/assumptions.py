@@ -11,7 +11,7 @@ from typing import Any
 from quorate.support.errors import UsageError
 
 from ..base.diagnostics import Code, UnusableSpec
-from ..runtime.collections import Nodes
+from ..collections.collections import Nodes
 from ..values.enums import name_of
 from .declarations import ParameterDeclaration
 

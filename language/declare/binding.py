@@ -11,7 +11,7 @@ from quorate.support.errors import UsageError
 
 from ..base.diagnostics import Code, UnusableSpec
 from ..base.kinds import NodeSort
-from ..runtime.collections import Nodes, OrderedNodes
+from ..collections.collections import Nodes, OrderedNodes
 from ..values.core import Node
 from .declarations import FlawDeclaration, ParameterDeclaration
 from .members import DeclarationError, DeclaredAttribute, node_class_of

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Any
 
-from ..runtime.frozen import EmptyCollection, MutableCollection
+from ..collections.frozen import EmptyCollection, MutableCollection
 
 VALUES = MutableCollection, EmptyCollection, tuple, frozenset, str, range, int
 """Classes whose objects never change, or give a loop a snapshot."""

@@ -21,9 +21,9 @@ from quorate.support.errors import UsageError
 
 from ..base.diagnostics import read_source
 from ..base.sources import class_statement
+from ..collections.collections import Nodes
+from ..collections.frozen import UniformMap
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
-from ..runtime.collections import Nodes
-from ..runtime.frozen import UniformMap
 from ..values.core import Node
 from ..values.tuples import field_names, has_fields
 from .declarations import FlawDeclaration, ParameterDeclaration

@@ -19,7 +19,7 @@ from quorate.support.errors import UsageError
 
 from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
-from ..runtime.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze
+from ..collections.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze
 from ..values.core import order_key
 from .parameter_arithmetic import ParamDefaultProxy
 

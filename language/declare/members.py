@@ -20,7 +20,7 @@ from quorate.support.annotations import annotations_of, hint_in, without_aliases
 
 from ..base.origin import LANGUAGE_FOLDER
 from ..base.sources import is_generated
-from ..runtime.collections import Nodes
+from ..collections.collections import Nodes
 from ..values.core import Node
 from .assumptions import Assumption, sentence
 from .declarations import (

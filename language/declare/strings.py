@@ -20,7 +20,7 @@ from ..base.caches import depends_on_globals
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
 from ..base.sources import NOTEBOOK, file_of_globals, module_syntax, own_names
-from ..runtime.frozen import UniformMap
+from ..collections.frozen import UniformMap
 from ..values.tuples import field_names, has_fields
 from .declarations import InitialValue
 from .members import own_code

@@ -9,7 +9,7 @@ from functools import lru_cache
 from types import GenericAlias
 from typing import Annotated, Any
 
-from ..runtime.frozen import UniformMap
+from ..collections.frozen import UniformMap
 from ..values.core import Node
 from .values import (
     DEEPEST,

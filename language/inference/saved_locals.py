@@ -11,9 +11,9 @@ from typing import Any
 from ..base.diagnostics import Code, Diagnostic
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
+from ..collections.collections import Map
 from ..declare.members import DeclaredAttribute
 from ..declare.processes import expansion_of
-from ..runtime.collections import Map
 from .expressions import InferenceScope, text_of
 from .hints import hint_of
 from .library import copied

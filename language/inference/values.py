@@ -20,13 +20,13 @@ from typing import Any
 from quorate.support.annotations import without_aliases
 
 from ..base.caches import depends_on_globals
+from ..collections.collections import Bag, Map, Seq, Set
+from ..collections.frozen import EmptyCollection, UniformMap
 from ..declare import records
 from ..declare.declarations import InitialValue
 from ..declare.dict_families import family_of
 from ..declare.members import AnnotationError, node_class_of
 from ..declare.plain_classes import admit_as_record
-from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node
 from ..values.tuples import field_hints, field_names, is_record_class
 

@@ -15,6 +15,7 @@ from quorate.support.suggestions import suggestion
 
 from ..base.caches import depends_on_globals
 from ..base.diagnostics import Diagnostic
+from ..collections.frozen import UniformMap
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import (
     FlawDeclaration,
@@ -39,7 +40,6 @@ from ..declare.members import (
 )
 from ..declare.processes import expansion_of
 from ..declare.records import has_identity
-from ..runtime.frozen import UniformMap
 from .hints import admitting, completed, has_gap, hint_of, written
 from .values import KnownObject, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
 

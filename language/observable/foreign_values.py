@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..collections.collections import Bag, Set
 from ..cpython.declared_types import (
     DeclaredCollection,
     DeclaredInt,
@@ -16,7 +17,6 @@ from ..cpython.declared_types import (
     DeclaredUnion,
     StoreMode,
 )
-from ..runtime.collections import Bag, Set
 from ..values.core import Value
 
 

@@ -9,13 +9,13 @@ from itertools import islice
 from typing import Any
 
 from ..base.kinds import Kind
+from ..collections.collections import Nodes
+from ..collections.frozen import freeze
 from ..cpython.declared_types import DeclaredInt, DeclaredStr, DeclaredType, StoreMode
 from ..cpython.machine import AliasedState, SpecMachine
 from ..cpython.semantics import CPythonSemantics
 from ..cpython.snapshots import UnstorableError
 from ..machine import MachineStep
-from ..runtime.collections import Nodes
-from ..runtime.frozen import freeze
 from ..semantics import MOST_ARGUMENTS, ClaimValue, StepOutcome, VariableRoles
 from ..values.core import Node, State, Value
 from ..values.labels import Label, Transition, Trap, Trapped

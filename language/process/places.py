@@ -23,13 +23,13 @@ from typing import Any
 from quorate.support.annotations import annotations_of, signature_of, type_parameters
 
 from ..base.kinds import Durability
+from ..collections.collections import Map, Seq
+from ..collections.frozen import MutableCollection, UniformMap
 from ..cpython.object_structure import attributes_of
 from ..declare.class_tests import VALUES, Source, fits
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import InitialValue
 from ..declare.members import MISSING, evaluated, spec_classes, value_of
-from ..runtime.collections import Map, Seq
-from ..runtime.frozen import MutableCollection, UniformMap
 from ..syntax.wrappers import is_helper
 from .awaits import assignment
 from .call_graph import descendants, plain_classes, reached

@@ -15,10 +15,10 @@ from quorate.support.annotations import annotations_of, type_parameters
 
 from ..base.kinds import Kind, SourceSpan
 from ..base.source_maps import written_in
+from ..collections.collections import Map
 from ..declare.declarations import each, require
 from ..declare.members import evaluated
 from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint, watch_loop
-from ..runtime.collections import Map
 from .graph import ControlFlowGraph
 from .liveness import live_locals
 from .nodes import (

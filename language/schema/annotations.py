@@ -17,6 +17,7 @@ from typing import Annotated, Any
 from quorate.support.annotations import without_aliases
 
 from ..base.diagnostics import REDEFINE, DefinitionAdvice
+from ..collections.collections import Bag, Map, Nodes, Seq, Set
 from ..declare import records
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import AnnotationError, member_class
@@ -49,7 +50,6 @@ from ..ir.types import (
     tuple_of,
 )
 from ..ir.unions import family, is_mixed
-from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values import mutable_records
 from ..values.core import Node
 from ..values.enums import flag_objection, members_of

@@ -7,10 +7,17 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
+from ..collections.frozen import (
+    EmptyCollection,
+    FrozenSeq,
+    FrozenSet,
+    UniformMap,
+    freeze,
+    out_of_bound,
+)
 from ..ir import types
 from ..ir.capacity import admits, exceeds
 from ..ir.unions import INFINITY, content, family
-from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap, freeze, out_of_bound
 from ..values.boxes import family_of
 from ..values.core import (
     FrozenBag,

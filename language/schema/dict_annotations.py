@@ -7,12 +7,12 @@ from collections import Counter, OrderedDict, abc, defaultdict
 from dataclasses import replace
 from typing import Any
 
+from ..collections.frozen import EmptyCollection, UniformMap
 from ..declare.dict_families import family_of
 from ..declare.members import AnnotationError
 from ..ir import types
 from ..ir.capacity import parts
 from ..ir.dicts import ORDERED, dict_of, has_slots
-from ..runtime.frozen import EmptyCollection, UniformMap
 from .tables import SpecFeature, TypeTables
 
 ORIGINS = (dict, OrderedDict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)

@@ -11,12 +11,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from ..collections.frozen import FrozenSeq, FrozenSet
 from ..declare.members import AnnotationError
 from ..declare.strings import class_named
 from ..ir import types
 from ..ir.capacity import UNLIMITED, UnionPayloads
 from ..ir.unions import DICTS, SEQUENCES, SETS, content, family
-from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.boxes import box_class
 from ..values.frozen_dicts import CLASSES
 from ..values.tuples import Row

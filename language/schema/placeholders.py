@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..collections.frozen import EmptyCollection, UniformMap
 from ..ir import types
-from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import assembled

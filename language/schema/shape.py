@@ -12,6 +12,8 @@ from typing import Any
 from quorate.support.annotations import annotations_of
 from quorate.support.files import from_here
 
+from ..collections.collections import Nodes
+from ..collections.frozen import UniformMap
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
 from ..declare.computed import ComputedDefault, holds_nodes, strings_in, uniform
@@ -36,8 +38,6 @@ from ..declare.records import field_default
 from ..ir.capacity import UNLIMITED, CapacityTable, NodeOrder
 from ..ir.nodes import Durability, SourceSpan, TrapKind
 from ..ir.types import Type
-from ..runtime.collections import Nodes
-from ..runtime.frozen import UniformMap
 from ..values.core import Node
 from ..values.universe import Universe
 from .annotations import TypeResolver

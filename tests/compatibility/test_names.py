@@ -57,6 +57,12 @@ def test_a_module_that_became_a_package_has_its_names():
     assert isinstance(importlib.import_module("quorate.cli.commands").app, typer.Typer)
 
 
+@pytest.mark.parametrize("module", ["collections", "runtime.collections"])
+def test_the_collections_keep_both_of_their_old_paths(module):
+    found = pickle.loads(f"cquorate.language.{module}\nMap\n.".encode())
+    assert found is importlib.import_module("quorate.language.collections.collections").Map
+
+
 def test_a_program_runs_under_its_old_name():
     command = [sys.executable, "-m", "quorate.cli.corpus", "no-such-model"]
     ran = subprocess.run(command, capture_output=True, text=True)

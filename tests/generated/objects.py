@@ -9,8 +9,8 @@ from textwrap import indent
 from typing import Any
 
 from quorate.language import Instance
+from quorate.language.collections.frozen import freeze
 from quorate.language.ir.verifier import verify
-from quorate.language.runtime.frozen import freeze
 from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.plain_lists import first_steps
 from quorate.tests.generated.sources import instance_of

@@ -9,9 +9,9 @@ from textwrap import indent
 from typing import Any
 
 from quorate.language import Instance
+from quorate.language.collections.frozen import freeze
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.ir.verifier import verify
-from quorate.language.runtime.frozen import freeze
 from quorate.language.values.labels import Trap
 from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.plain_lists import HEAD, instance

@@ -76,8 +76,8 @@ MODULE_IN_STRING = re.compile(
     r"""(?:^|\b(?:from|import) +|-m +|["'])(quorate\.[\w.]+)|^(\.+\w[\w.]*)$"""
 )
 COMPILER = re.compile(
-    r"quorate\.(checkers\.specs\.(explorer|symbolic)|language\.(compiler|ir|inference|tla|schema"
-    r"|evaluation|symmetry|syntax|instance|reference|outline))\b"
+    r"quorate\.(checkers\.specs\.(explorer|symbolic)|language\.(compiler|ir|inference|tla_export"
+    r"|schema|evaluation|symmetry|syntax|instance|reference|outline))\b"
 )
 HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
@@ -107,7 +107,7 @@ OWN_CLOCKS = (
     # The timers of a server are part of its protocol, and most of this code may not import support.
     "runtime.",
     "implementations.",
-    "checkers.specs.explorer.jit.cache",  # the age of a file
+    "support.cache",  # the age of a file
     "integrations.etcd.recorder",  # logs the ticks of a lease
 )
 CODE = ("implementations.", "integrations.")

@@ -18,7 +18,7 @@ def test_a_change_reaches_its_dependents_only():
     assert "paxos-system" in models("implementations/paxos/acceptor.py")
     assert ROOT / "tests/cli/test_lease_example.py" in reached("docs/language.md")
     assert ROOT / "tests/reports/test_html.py" in reached("reports/page/page.css")
-    assert ROOT / "tests/language/tla/test_tla.py" not in reached("models/raft/README.md")
+    assert ROOT / "tests/language/tla_export/test_tla.py" not in reached("models/raft/README.md")
     assert ROOT / "tests/cli/test_attaching.py" in reached("docs/implementations.md")
     assert ROOT / "tests/corpus/test_flaw_table.py" in reached("docs/flaws.md")
     assert ANY_MODEL in reached("models/raft/survivors.toml")

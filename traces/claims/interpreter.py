@@ -19,6 +19,7 @@ from itertools import islice
 from types import CodeType, FunctionType, MethodType
 from typing import Any
 
+from quorate.language.collections.collections import Map
 from quorate.language.cpython.guards import body_of, may_change, mutating_names
 from quorate.language.cpython.library import in_order
 from quorate.language.cpython.machine import SpecMachine
@@ -26,7 +27,6 @@ from quorate.language.cpython.object_structure import attributes_of
 from quorate.language.cpython.rules import only_asserts
 from quorate.language.cpython.snapshots import Snapshot
 from quorate.language.declare.parts import members_of
-from quorate.language.runtime.collections import Map
 from quorate.language.values.tuples import field_names, is_row
 from quorate.support.annotations import signature_of
 

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 from typing import Any, NamedTuple
 
-from quorate.language.runtime.collections import Bag, Map, Seq, Set
-from quorate.language.runtime.frozen import FrozenSeq
+from quorate.language.collections.collections import Bag, Map, Seq, Set
+from quorate.language.collections.frozen import FrozenSeq
 from quorate.language.values.core import FrozenMap, Node, Value
 
 

@@ -9,9 +9,9 @@ import json
 
 from quorate.language.ir import types
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.tla.layout import text
-from quorate.language.tla.literals import TlaLiteralWriter, variant_of
-from quorate.language.tla.vocabulary import NONE, TlaNotation
+from quorate.language.tla_export.layout import text
+from quorate.language.tla_export.literals import TlaLiteralWriter, variant_of
+from quorate.language.tla_export.vocabulary import NONE, TlaNotation
 from quorate.language.values.core import Value, order_key
 from quorate.language.values.enums import name_of
 from quorate.language.values.tuples import field_value

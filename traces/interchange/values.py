@@ -26,7 +26,7 @@ from quorate.language.ir import types
 from quorate.language.ir.capacity import exceeds
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.schema.recursive_records import require_capacity
-from quorate.language.tla.vocabulary import TlaNotation
+from quorate.language.tla_export.vocabulary import TlaNotation
 from quorate.language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
 from quorate.language.values.domains import values_of
 from quorate.language.values.frozen_dicts import CLASSES

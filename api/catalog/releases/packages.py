@@ -25,7 +25,7 @@ def installed(package: str, version: str, *, dependencies: bool = True) -> Path:
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
     # The explorer's package is slow to import.
-    from quorate.checkers.specs.explorer.jit.cache import cache_directory
+    from quorate.support.cache import cache_directory
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")

@@ -16,7 +16,8 @@ from typing import Any, NamedTuple
 
 from llvmlite import binding as llvm
 
-from ...specs.explorer.jit.cache import cache_directory, read, write
+from quorate.support.cache import cache_directory, read, write
+
 from ...specs.explorer.jit.codegen import FAST, host_processor, linked, target_machine
 
 _SOURCE = Path(__file__).with_name("kernel.py")

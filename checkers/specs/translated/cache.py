@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 from pathlib import Path
 
-from ..explorer.jit import cache
+from quorate.support import cache
 
 
 class TranslationFiles:

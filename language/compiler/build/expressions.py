@@ -9,11 +9,11 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...base.source_maps import original_line
+from ...collections.collections import Nodes
 from ...declare.plain_classes import admit_as_record
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import BOOL, OptionType, SetType, Type
 from ...ir.unions import INFINITY, NUMBERS
-from ...runtime.collections import Nodes
 from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names

@@ -8,9 +8,9 @@ from dataclasses import replace
 from quorate.support.suggestions import suggestion
 
 from ...base.diagnostics import Code
+from ...collections.frozen import UniformMap
 from ...evaluation.traps import place_name
 from ...ir import dicts, nodes, types
-from ...runtime.frozen import UniformMap
 from ...schema.shape import VariableSchema
 from ...schema.tables import SpecFeature
 from ..analysis import aliases, narrowing, ordering

@@ -10,10 +10,10 @@ import ast
 import heapq
 from collections import deque
 
+from ...collections.collections import Map, Seq, Set
 from ...declare.declarations import empty
 from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, RecordType, SeqType, SetType
-from ...runtime.collections import Map, Seq, Set
 from ...syntax.forms import SET_FUNCTIONS
 from ..analysis import class_flow
 from ..analysis.class_flow import OWN, Origin

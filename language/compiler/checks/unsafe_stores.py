@@ -18,13 +18,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from ...collections.frozen import UniformMap
 from ...declare.records import spelling
 from ...evaluation.traps import UNSAFE
 from ...ir import dicts, nodes, types
 from ...ir.capacity import parts
 from ...ir.nodes import Action, Apply, Assign, Bind, Mutate, SourceSpan, SpecIR, Stmt
 from ...ir.walk import inner_types, rewritten, state_written, statements_of
-from ...runtime.frozen import UniformMap
 from ...schema.shape import SpecSchema, UnsafeStore
 from ...schema.tables import SpecFeature
 from ...values.tuples import field_names, has_fields

@@ -11,9 +11,9 @@ from collections.abc import Callable, Sequence
 from enum import Flag
 from typing import Any, NamedTuple
 
+from ...collections.collections import Bag
 from ...ir import types
 from ...ir.nodes import Expr, Stmt
-from ...runtime.collections import Bag
 from ..core import construct, symbols
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Result

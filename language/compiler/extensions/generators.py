@@ -14,10 +14,10 @@ from collections.abc import Callable
 from typing import cast
 
 from ...base.diagnostics import Code
+from ...collections.collections import Seq, Set
 from ...declare.declarations import choose
 from ...ir.nodes import Expr
 from ...ir.types import Type
-from ...runtime.collections import Seq, Set
 from ...syntax import scopes
 from ...syntax.facts import SyntaxFact
 from ...syntax.scopes import assigned_in, parents_in

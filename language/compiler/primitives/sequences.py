@@ -6,9 +6,9 @@ import ast
 import collections
 
 from ...base.diagnostics import Code
+from ...collections.collections import Seq
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import SeqType, Type
-from ...runtime.collections import Seq
 from ..analysis import aliases, ordering
 from ..core import construct
 from ..core.alias_facts import CONVERTED, DEQUE, FROZEN, UNKNOWN, Facts

@@ -6,9 +6,9 @@ import ast
 from typing import cast
 
 from ...base.diagnostics import Code
+from ...collections.collections import Bag, Set
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BagType, IntType, SetType, Type
-from ...runtime.collections import Bag, Set
 from ...syntax.forms import SET_FUNCTIONS
 from ...syntax.templates import edited, written
 from ..analysis import aliases, callees, ordering

@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from ...base.diagnostics import Code
+from ...collections.frozen import EmptyCollection, UniformMap
 from ...declare.computed import are_alike
 from ...declare.dict_families import family_of
 from ...evaluation.traps import TIE
@@ -20,7 +21,6 @@ from ...ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
 from ...ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
 from ...ir.unions import variant_for
 from ...ir.walk import locals_read
-from ...runtime.frozen import EmptyCollection, UniformMap
 from ...schema import union_annotations
 from ...schema.dict_annotations import unbounded_dict
 from ...schema.tables import SpecFeature

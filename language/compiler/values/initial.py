@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from ...base.diagnostics import Code
+from ...collections.frozen import EmptyCollection, UniformMap
 from ...declare.records import has_identity
 from ...declare.strings import syntax_of
 from ...ir import dicts
@@ -28,7 +29,6 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.unions import INFINITY, is_mixed
-from ...runtime.frozen import EmptyCollection, UniformMap
 from ...schema.recursive_records import is_instance, require_capacity
 from ...values.core import Node
 from ...values.tuples import is_record_class

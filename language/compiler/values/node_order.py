@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from typing import Any
 
+from ...collections.collections import Nodes
 from ...ir.capacity import NodeOrder
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, NodeSort, NodeType
-from ...runtime.collections import Nodes
 from ..analysis import ordering
 from ..core import construct
 from ..core.builder import Builder

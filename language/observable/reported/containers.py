@@ -11,11 +11,11 @@ from typing import Any
 
 from quorate.support.suggestions import suggestion
 
+from ...collections.collections import Bag, Map, Seq, Set
+from ...collections.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap
 from ...cpython.declared_types import DeclaredCollection, DeclaredMap
 from ...cpython.library import is_frozen
 from ...cpython.views import object_view
-from ...runtime.collections import Bag, Map, Seq, Set
-from ...runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap
 from ...values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...values.frozen_dicts import OrderedItems
 from ...values.reported import UNKNOWN, Unknown, has_unknown

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
+from ...collections.collections import Bag, Map
+from ...collections.frozen import FrozenSeq, FrozenSet
 from ...cpython.declared_types import (
     ANYTHING,
     DeclaredCollection,
@@ -20,8 +22,6 @@ from ...cpython.declared_types import (
 from ...cpython.hints import AnnotationReader
 from ...cpython.object_structure import attributes_of, is_written_in_python
 from ...inference.hints import UninferredType
-from ...runtime.collections import Bag, Map
-from ...runtime.frozen import FrozenSeq, FrozenSet
 from ...values.core import FrozenMap, Node, Value
 from ...values.reported import UNKNOWN, has_unknown
 from ...values.tuples import Row, has_fields, is_row

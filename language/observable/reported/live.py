@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, MutableMapping
 from typing import Any, NoReturn
 
-from ...runtime.collections import Seq, Set
-from ...runtime.frozen import freeze
+from ...collections.collections import Seq, Set
+from ...collections.frozen import freeze
 
 
 class NotReported(BaseException):

@@ -12,8 +12,8 @@ from itertools import pairwise
 from types import CodeType
 from typing import Any
 
+from ...collections.collections import Nodes
 from ...cpython.reachable_code import nested
-from ...runtime.collections import Nodes
 from ...values.core import Node, Value
 
 MOST_WIDENING = 500

@@ -12,8 +12,8 @@ from typing import Any
 
 from quorate.support.suggestions import brief, suggestion
 
+from ...collections.collections import Nodes
 from ...cpython.declared_types import DeclaredInt
-from ...runtime.collections import Nodes
 from ...values.core import Node, Text, Value, singular
 from ...values.enums import name_of
 from ...values.reported import UNKNOWN, OpaquePayload, Unknown

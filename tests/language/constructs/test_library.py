@@ -8,8 +8,8 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
 from quorate.language.retries import with_capacity
-from quorate.language.tla.layout import lines
-from quorate.language.tla.terms import TlaCall, TlaName
+from quorate.language.tla_export.layout import lines
+from quorate.language.tla_export.terms import TlaCall, TlaName
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search

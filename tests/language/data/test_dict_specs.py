@@ -17,7 +17,7 @@ from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import BOOL, IntType, OptionType
 from quorate.language.symmetry.order_dependence import dependences
-from quorate.language.tla.module import TlcChecks, write_module
+from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.language.values.core import order_key
 from quorate.language.values.domains import values_of
 from quorate.tests.generated.sources import instance_of

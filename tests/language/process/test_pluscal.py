@@ -10,7 +10,7 @@ import pytest
 from quorate.benchmarks import tlc
 from quorate.checkers.specs.explorer import explore
 from quorate.language import instantiate
-from quorate.language.tla.module import TlcChecks, write_module
+from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.tests.depth import when_deep
 from quorate.tests.language.process.locks import Bakery, FastMutex, Peterson
 

@@ -7,7 +7,7 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.invariants.chubby import served
 from quorate.language import deliver, instantiate, request, require, timeout, weak_fairness
-from quorate.language.tla.module import TlcChecks, write_module
+from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.models.locks.chubby import Chubby
 from quorate.models.locks.service import LockClient
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.harness.nodes.reports import Compacted, NotDurable
+from quorate.language.collections.frozen import FrozenSeq
 from quorate.language.observable.reported.protocol import ReportedSemantics, WrongReport
-from quorate.language.runtime.frozen import FrozenSeq
 from quorate.language.values.core import FrozenMap, Node, Value
 from quorate.language.values.reported import UNKNOWN
 from quorate.support.errors import UsageError

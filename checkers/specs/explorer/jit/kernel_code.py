@@ -17,10 +17,11 @@ from pathlib import Path
 import llvmlite
 from llvmlite import binding as llvm
 
+from quorate.support.cache import cache_directory, read_sealed, write_sealed
+
 from ..control import PREFIX
 from . import bitcode as carried
 from .background import SubprocessCall, has_spare_core, postpone
-from .cache import cache_directory, read_sealed, write_sealed
 from .codegen import FAST, QUICK, LinkedCode, host_processor, linked, target_machine
 
 Kernel = Callable[..., int]

@@ -45,6 +45,7 @@ from quorate.language.ir.nodes import SpecIR, TrapKind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.language.values.universe import Universe
+from quorate.support.cache import cache_directory, read, read_sealed, write, write_sealed
 from quorate.support.installation import ROOT
 
 from ..lowering import marks
@@ -57,7 +58,6 @@ from ..states.codec import StateCodec
 from ..states.layout import StateLayout
 from . import units
 from .background import SubprocessCall
-from .cache import cache_directory, read, read_sealed, write, write_sealed
 from .codegen import (
     FAST,
     MEDIUM,

@@ -16,11 +16,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.support.cache import read_sealed, write_sealed
 from quorate.support.system import usable_cores
 
 from ..lowering.llvm_builder import INTRINSICS, SERIAL
 from .background import SubprocessCall
-from .cache import read_sealed, write_sealed
 from .codegen import MEDIUM, QUICK, generator_version, object_code
 
 LARGE_MODULE = 150_000

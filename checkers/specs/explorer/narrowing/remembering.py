@@ -11,8 +11,8 @@ from quorate.language.instance import Instance
 from quorate.language.ir import capacity
 from quorate.language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
 from quorate.language.retries import is_under_way
+from quorate.support.cache import cache_directory, read, write
 
-from ..jit.cache import cache_directory, read, write
 from ..jit.fingerprint import fingerprint
 from .widths import DECLARED, Widths, has_slack
 

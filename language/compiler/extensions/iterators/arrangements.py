@@ -8,13 +8,13 @@ import math
 from dataclasses import replace
 
 from quorate.language.base.diagnostics import Code
+from quorate.language.collections.collections import Set
 from quorate.language.declare.records import ORDERS, own_method
 from quorate.language.declare.strings import syntax_of
 from quorate.language.evaluation.traps import PAIR_ORDER
 from quorate.language.ir.capacity import parts
 from quorate.language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
 from quorate.language.ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
-from quorate.language.runtime.collections import Set
 from quorate.language.syntax import idioms
 from quorate.language.syntax.templates import BUILTIN, edited, written
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.explorer.jit import cache
+from quorate.support import cache
 
 SIZE = 1000
 

@@ -36,7 +36,7 @@ from quorate.language.ir.nodes import (
 )
 from quorate.language.ir.signatures import IllTypedError
 from quorate.language.ir.types import BOOL, IntType, SetType
-from quorate.language.tla.module import TlcChecks, write_module
+from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.language.values.labels import Trapped
 from quorate.language.values.universe import Universe
 from quorate.tests.generated.ir.expressions import natural

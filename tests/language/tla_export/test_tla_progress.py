@@ -12,8 +12,8 @@ from quorate.benchmarks import tlc
 from quorate.benchmarks.agreement import compare_with_tlc
 from quorate.checkers.errors import InternalDisagreement
 from quorate.cli.commands.export import export_model
-from quorate.language.tla import enabled_values
-from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.language.tla_export import enabled_values
+from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import HEAD, progress_instance
 from quorate.tests.generated.sources import instance_of

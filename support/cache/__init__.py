@@ -16,7 +16,17 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from quorate.support.system import cache_home
+from ..system import cache_home
+
+__all__ = [
+    "LIMIT",
+    "cache_directory",
+    "read",
+    "read_sealed",
+    "say_if_closed",
+    "write",
+    "write_sealed",
+]
 
 LIMIT = 512 << 20
 """Bytes of all entries: beyond them, those that were not used for longest go."""
