@@ -3,6 +3,7 @@
 A project passes `quorate ci`, and has patches in `mistakes/`, whose first line is `kind: ...`. Each
 is applied to a copy, on which `quorate ci` runs with its default settings and without a cache. With
 `--seeds N` the right code runs instead. Exit status 1 for a missed mistake or a false alarm.
+With `--expect-misses`, the mistakes of `missed.txt` have to be missed, and all others found.
 """
 
 from __future__ import annotations
@@ -19,7 +20,16 @@ from typing import Any, NamedTuple
 
 from quorate.support import programs
 
-from .planting import EXAMPLES, PROJECTS, changed_lines, declare_keys, lift_time_limit, planted
+from .planting import (
+    EXAMPLES,
+    PROJECTS,
+    changed_lines,
+    declare_keys,
+    known_misses,
+    lift_time_limit,
+    planted,
+    projects_in,
+)
 
 
 class Score(NamedTuple):
@@ -28,13 +38,18 @@ class Score(NamedTuple):
     kind: str
     is_red: bool
     rank: int
+    is_expected: bool
 
 
 class Setup(NamedTuple):
-    """The changes to each copy: no time limit, and an adapter that follows several keys."""
+    """The changes to each copy: no time limit, and an adapter that follows several keys.
+
+    `expects_misses` holds the results to the list of known misses.
+    """
 
     is_patient: bool
     has_keys: bool
+    expects_misses: bool = False
 
 
 def _ci(
@@ -72,7 +87,21 @@ def _scored(project: Path, patch: Path, setup: Setup) -> Score:
         f"  rank {rank or '-'} of {len(named)}",
         flush=True,
     )
-    return Score(kind, status == 1, rank if status == 1 else 0)
+    name = f"{project.name}/{patch.stem}"
+    is_expected = is_as_listed(name, status) if setup.expects_misses else status == 1
+    return Score(kind, status == 1, rank if status == 1 else 0, is_expected)
+
+
+def is_as_listed(name: str, status: int) -> bool:
+    """Compare the exit status of `ci` with the list of known misses. An error is no miss."""
+    reason = known_misses().get(name)
+    if reason is None:
+        return status == 1
+    if status == 1:
+        print(f"{name} is found now: delete its line in benchmarks/mistakes/missed.txt")
+    else:
+        print(f"{name} is known to be missed: {reason}")
+    return status in (0, 3)
 
 
 def _mistakes(projects: Sequence[Path], only: str, wanted: str, setup: Setup) -> bool:
@@ -89,7 +118,7 @@ def _mistakes(projects: Sequence[Path], only: str, wanted: str, setup: Setup) ->
             f"{kind:<11} {red} of {len(some)} red, the changed line "
             f"named for {len(ranks)}, and first for {ranks.count(1)}"
         )
-    return all(score.is_red for score in scores)
+    return all(score.is_expected for score in scores)
 
 
 def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
@@ -112,11 +141,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
     parser.add_argument("--keys", action="store_true", help="apply each project's keys.patch")
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
+    parser.add_argument("--expect-misses", action="store_true", help="those of missed.txt")
     given = parser.parse_args(arguments)
-    setup = Setup(is_patient=given.patient, has_keys=given.keys)
+    setup = Setup(is_patient=given.patient, has_keys=given.keys, expects_misses=given.expect_misses)
     folders = [folder.resolve() for folder in given.folders or [EXAMPLES, PROJECTS]]
-    found = (x for folder in folders for x in (folder, *sorted(folder.iterdir())))
-    projects = [folder for folder in found if (folder / "mistakes").is_dir()]
+    projects = projects_in(folders)
     if not projects:
         parser.error("no project has a folder `mistakes`")
     if given.seeds:

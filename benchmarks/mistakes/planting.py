@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
+from collections.abc import Iterable
 from pathlib import Path
 
 from quorate.support import programs
@@ -15,6 +16,19 @@ EXAMPLES = Path(__file__).parents[2] / "examples"
 def project_named(name: str) -> Path:
     """Find a project among the examples or those of the benchmark."""
     return EXAMPLES / name if (EXAMPLES / name).is_dir() else PROJECTS / name
+
+
+def projects_in(folders: Iterable[Path]) -> list[Path]:
+    """The projects with mistakes among some folders and those directly below them."""
+    found = (path for folder in folders for path in (folder, *sorted(folder.iterdir())))
+    return [folder for folder in found if (folder / "mistakes").is_dir()]
+
+
+def known_misses() -> dict[str, str]:
+    """The reason for each `project/mistake` that `quorate ci` is known to miss."""
+    lines = Path(__file__).with_name("missed.txt").read_text(encoding="utf-8").splitlines()
+    rows = [line.split(maxsplit=1) for line in lines if not line.startswith("#")]
+    return dict(rows)
 
 
 def planted(project: Path, mistake: str | None, folder: Path) -> Path:

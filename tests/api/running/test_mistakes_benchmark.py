@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.benchmarks.mistakes.planting import changed_lines, planted, project_named
+from quorate.benchmarks.mistakes.__main__ import is_as_listed
+from quorate.benchmarks.mistakes.planting import changed_lines, known_misses, planted, project_named
 
 
 def _changed(name: str) -> set[tuple[str, int]]:
@@ -20,3 +21,9 @@ def test_a_mistake_is_planted_in_a_copy(tmp_path):
     copy = planted(project_named("kafka"), "off_by_one", tmp_path)
     texts = [(one / "specs/broker.py").read_text("utf-8") for one in (project_named("kafka"), copy)]
     assert ["= offset + 1" in one for one in texts] == [False, True]
+
+
+def test_only_a_listed_mistake_may_be_missed_and_an_error_is_no_miss():
+    listed = next(iter(known_misses()))
+    assert [status for status in range(5) if is_as_listed(listed, status)] == [0, 3]
+    assert [status for status in range(5) if is_as_listed("kafka/off_by_one", status)] == [1]
