@@ -25,6 +25,7 @@ from quorate.tests.clock import ManualClock
 from quorate.tests.depth import by_depth, set_depth
 from quorate.tests.forks import no_fork_beside_our_threads, threads_are_noted  # noqa: F401
 from quorate.tests.imports import forgetting
+from quorate.tests.tiers import needs
 
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.
 # Look further, with new examples each time: HYPOTHESIS_PROFILE=explore make test
@@ -172,6 +173,7 @@ def pytest_runtest_protocol(item, nextitem):
 def pytest_configure(config):
     set_depth(deep=config.getoption("--deep"))
     gc.set_threshold(200_000)  # until the tests are collected
+    config.pluginmanager.register(needs)
     if config.getoption("--changed"):
         from quorate.tests.affected import Affected
 

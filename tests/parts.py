@@ -5,23 +5,16 @@ copies their page tables and each interception scans them, so a campaign of two 
 ten times as long there.
 """
 
-# ruff: noqa: T201 - it is a program
-
-import re
-import subprocess
+import argparse
 import sys
-import time
-from collections import Counter
-from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
-from tempfile import TemporaryFile
+from tempfile import TemporaryDirectory
 
-from quorate.support.system import usable_cores
+from quorate.tests.tiers import durations, timing
+from quorate.tests.tiers.durations import ROOT
+from quorate.tests.tiers.jobs import pytest_job, run_jobs, workers
 
-ROOT = Path(__file__).parents[1]
-
-# Folders below `tests`. The long parts come first, so that the cores finish together. The folders
-# of one part share their translations of built-in instances.
+# Folders below `tests`. Those of one part share their translations of built-in instances.
 PARTS = (
     "implementations integrations invariants models corpus api/catalog",
     "api",
@@ -63,41 +56,62 @@ INTERPRETER = (
 
 def selection(part, parts):
     """The arguments of pytest for a part: its folders, without those below that have a part."""
-    own = [Path("tests", name) for name in part.split()]
-    every = [Path("tests", name) for one in parts for name in one.split()]
-    below = [one for one in every if any(folder in one.parents for folder in own)]
-    return [*map(str, own), *(f"--ignore={one}" for one in below)]
+    own = _paths(part)
+    every = [path for other in parts for path in _paths(other)]
+    below = [path for path in every if any(folder in path.parents for folder in own)]
+    return [*map(str, own), *(f"--ignore={path}" for path in below)]
 
 
-def run_parts(root, parts, options):
-    """Print the output of each part when it ends, and then the totals. Return the exit status."""
+def _paths(part):
+    return [Path("tests", name) for name in part.split()]
 
-    def run(part):
-        command = [sys.executable, "-m", "pytest", "-q", *options, *selection(part, parts)]
-        with TemporaryFile("w+", errors="replace") as log:  # a pipe would wake us for every test
-            status = subprocess.run(command, cwd=root, stdout=log, stderr=log).returncode
-            log.seek(0)
-            return part, status, log.read()
 
-    started, totals, failed = time.monotonic(), Counter(), []
-    pool = ThreadPoolExecutor(usable_cores() + 1)  # many tests wait for a server or a timer
-    try:
-        for done in as_completed([pool.submit(run, part) for part in parts]):
-            part, status, output = done.result()
-            told = f"pytest {' '.join(selection(part, parts))}"
-            print(told, output, sep="\n", flush=True)
-            for summary in re.findall(r"^(\d+ .*) in [\d.]+s", output, re.MULTILINE)[-1:]:
-                totals.update({word: int(n) for n, word in re.findall(r"(\d+) (\w+)", summary)})
-            if status:
-                failed.append(f"exit status {status}: {told}")
-                failed += re.findall(r"^(?:FAILED|ERROR) tests.*", output, re.MULTILINE)
-    finally:
-        pool.shutdown(cancel_futures=True)
-    counts = ", ".join(f"{count} {word}" for word, count in sorted(totals.items()))
-    print(*failed, f"===== {counts} in {time.monotonic() - started:.2f}s =====", sep="\n")
-    return 1 if failed else 0
+def files_by_part(parts, seconds):
+    """The seconds of each part's files. A file belongs to the nearest folder that is listed."""
+    owners = {path: part for part in parts for path in _paths(part)}
+    found = {part: {} for part in parts}
+    for file, own in seconds.items():
+        listed = [path for path in (Path(file), *Path(file).parents) if path in owners]
+        if listed:
+            found[owners[listed[0]]][file] = own
+    return found
+
+
+def jobs_for(parts, seconds, options, processes):
+    """A job for each part. A part that would keep the other processes waiting is cut."""
+    by_part = files_by_part(parts, seconds)
+    share = sum(sum(files.values()) for files in by_part.values()) / processes
+    jobs = []
+    for part, files in by_part.items():
+        runs = durations.cut(files, share)
+        if len(runs) == 1:
+            jobs.append(pytest_job(files, options, selection(part, parts)))
+        else:
+            jobs += [pytest_job({file: files[file] for file in run}, options) for run in runs]
+    return jobs
+
+
+def main(arguments):
+    parser = argparse.ArgumentParser(
+        prog="quorate.tests.parts", epilog="Other options go to pytest.", allow_abbrev=False
+    )
+    parser.add_argument("--interpreter", action="store_true", help="only what depends on it")
+    parser.add_argument("--record", action="store_true", help="renew the recorded durations")
+    parser.add_argument("--journal", type=Path, help="keep the time of every case in this file")
+    given, options = parser.parse_known_args(arguments)
+    if given.record and options:
+        parser.error(f"--record is for whole files, and takes no options of pytest: {options[0]}")
+    files = durations.files_of_tests(ROOT)
+    seconds = durations.estimates(files, durations.read(durations.SHALLOW))
+    jobs = jobs_for(INTERPRETER if given.interpreter else PARTS, seconds, options, workers())
+    with TemporaryDirectory() as folder:
+        journal = (given.journal or Path(folder, "journal.jsonl")).absolute()
+        journal.write_bytes(b"")
+        status = run_jobs(ROOT, jobs, journal)
+        if given.record:
+            durations.renew(durations.SHALLOW, timing.read(journal).values(), files)
+    return status
 
 
 if __name__ == "__main__":
-    options = [one for one in sys.argv[1:] if one != "--interpreter"]
-    sys.exit(run_parts(ROOT, INTERPRETER if "--interpreter" in sys.argv else PARTS, options))
+    sys.exit(main(sys.argv[1:]))

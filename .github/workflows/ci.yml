@@ -13,9 +13,13 @@ concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  # A test that would be skipped for want of one of these fails.
+  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js
+
 jobs:
   test:
-    # The image has Chromium, and conda, which fetches the newest Python.
+    # The image has Chromium, Node.js, and conda, which fetches the newest Python.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -28,7 +32,18 @@ jobs:
           cache: pip
           cache-dependency-path: constraints.txt
 
+      # An entry is named by a digest of all that it was made from, so an old one is never wrong.
+      - uses: actions/cache@v5
+        with:
+          path: |
+            .pytest_cache/quorate
+            .mypy_cache
+          key: compiled-${{ hashFiles('constraints.txt') }}-${{ github.sha }}
+          restore-keys: compiled-${{ hashFiles('constraints.txt') }}-
+
       # .ci/run installs packages only as root, and the runner's user is not root.
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends make postgresql
+      - run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y -qq --no-install-recommends make postgresql redis-server
 
       - run: .ci/run

@@ -59,7 +59,8 @@ def breaches(source):
 
 
 def test_no_test_is_kept_for_deep_runs():
-    files = set(TESTS.rglob("*.py")) - {TESTS / "conftest.py", TESTS / "depth.py", Path(__file__)}
+    setting_it = {TESTS / "conftest.py", TESTS / "depth.py", TESTS / "tiers/deep.py"}
+    files = set(TESTS.rglob("*.py")) - setting_it - {Path(__file__)}
     sources = {file: file.read_text(encoding="utf-8") for file in sorted(files)}
     asking = {file: text for file, text in sources.items() if "depth" in text or "deep" in text}
     assert len(asking) > 50

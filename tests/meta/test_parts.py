@@ -1,32 +1,228 @@
-"""The parts of `make test` hold every test once, and one part that fails is enough."""
+"""Each tier holds its tests once, divides them by their durations, and says what has not run."""
 
+import subprocess
+import sys
 from pathlib import Path
 
-from quorate.tests.parts import PARTS, ROOT, run_parts, selection
+import pytest
+
+from quorate.benchmarks.mistakes.planting import known_misses, project_named
+from quorate.support.limits import Deadline
+from quorate.tests.parts import INTERPRETER, PARTS, files_by_part, jobs_for, selection
+from quorate.tests.tiers import deep, durations, needs, quick, timing
+from quorate.tests.tiers.durations import ROOT
+from quorate.tests.tiers.jobs import Job, pytest_job, run_jobs
+
+FILES = durations.files_of_tests(ROOT)
+SECONDS = durations.estimates(FILES, durations.read(durations.SHALLOW))
 
 
-def test_every_file_is_in_one_part():
-    def files(folders):
-        return {file for folder in folders for file in (ROOT / folder).rglob("test_*.py")}
-
-    taken = []
-    for part in PARTS:
-        words = selection(part, PARTS)
-        ignored = [word.removeprefix("--ignore=") for word in words if word.startswith("--")]
-        own = files(word for word in words if not word.startswith("--")) - files(ignored)
-        assert own, part
-        taken += own
-    assert sorted(taken) == sorted(files(["tests"]))
-
-
-def test_the_totals_and_the_status_are_of_all_parts(tmp_path, capsys, monkeypatch):
+@pytest.fixture
+def suite(tmp_path, monkeypatch):
+    """Writes files of tests below `tmp_path`, and gives each the same estimate."""
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
-    bodies = {"test_a.py": "pass", "inner/test_b.py": "pass", "inner/test_c.py": "assert 0"}
-    (tmp_path / "tests/inner").mkdir(parents=True)
-    for name, body in bodies.items():
-        Path(tmp_path, "tests", name).write_text(f"def test_it(): {body}\n")
-    assert run_parts(tmp_path, ("inner", "."), []) == 1
+
+    def write(texts):
+        for name, text in texts.items():
+            file = tmp_path / "tests" / name
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(text)
+        (tmp_path / "pytest.ini").touch()
+        return durations.estimates(durations.files_of_tests(tmp_path), {})
+
+    return write
+
+
+@pytest.mark.parametrize("parts", [PARTS, INTERPRETER], ids=["all", "interpreter"])
+def test_the_folders_of_a_part_name_its_files(parts):
+    def below(paths):
+        return {file for file in FILES if any(map(Path(file).is_relative_to, paths))}
+
+    for part, files in files_by_part(parts, SECONDS).items():
+        words = selection(part, parts)
+        assert all((ROOT / word.removeprefix("--ignore=")).exists() for word in words)
+        ignored = [word.removeprefix("--ignore=") for word in words if word.startswith("--")]
+        assert files, part
+        assert below([word for word in words if not word.startswith("--")]) - below(ignored) == {
+            *files
+        }
+
+
+@pytest.mark.parametrize("processes", [1, 3, 17, 65])
+def test_every_file_is_in_one_job(processes):
+    jobs = jobs_for(PARTS, SECONDS, [], processes)
+    assert sorted(unit for job in jobs for unit in job.units) == sorted(FILES)
+
+
+def test_only_a_part_that_would_hold_up_the_others_is_cut():
+    seconds = {f"tests/a/test_{number}.py": 10 for number in range(4)} | {"tests/test_b.py": 20}
+    jobs = jobs_for(("a", "."), seconds, [], 3)
+    assert [job.title for job in jobs] == [
+        "pytest tests/a/test_0.py tests/a/test_1.py",
+        "pytest tests/a/test_2.py tests/a/test_3.py",
+        "pytest tests --ignore=tests/a",
+    ]
+
+
+def test_the_totals_and_the_status_are_of_all_parts(suite, tmp_path, capsys):
+    passing = "def test_it(): pass\n"
+    failing = "def test_it(): assert 0\n"
+    seconds = suite({"test_a.py": passing, "inner/test_b.py": passing, "inner/test_c.py": failing})
+    journal = tmp_path / "journal"
+    assert run_jobs(tmp_path, jobs_for(("inner", "."), seconds, [], 1), journal) == 1
     *_, part, failure, totals = capsys.readouterr().out.splitlines()
     assert part == "exit status 1: pytest tests/inner"
     assert failure.startswith("FAILED tests/inner/test_c.py::test_it")
     assert totals.startswith("===== 1 failed, 2 passed in ")
+    assert totals.endswith(" processor seconds =====")
+    passed = {name for name, entry in timing.read(journal).items() if entry.has_passed}
+    assert passed == {"tests/test_a.py", "tests/inner/test_b.py"}
+
+
+BUSY_CHILD = """
+import subprocess, sys
+def test_it():
+    busy = "import time\\nwhile time.process_time() < 0.2: pass"
+    subprocess.run([sys.executable, "-c", busy], check=True)
+"""
+
+
+def test_a_file_counts_with_its_children_and_only_if_all_of_it_has_run(suite, tmp_path):
+    seconds = suite(
+        {
+            "test_a.py": BUSY_CHILD,
+            "test_b.py": "import pytest\npytest.importorskip('no_such_module')",
+            "test_c.py": "import os\ndef test_first(): pass\ndef test_second(): os._exit(9)",
+        }
+    )
+    journal = tmp_path / "journal"
+    assert run_jobs(tmp_path, [pytest_job(seconds, [])], journal) == 1
+    entries = timing.read(journal)
+    assert entries.keys() == {"tests/test_a.py", "tests/test_b.py"}
+    assert entries["tests/test_a.py"].cases["test_it"] >= 0.2
+    assert entries["tests/test_b.py"].skipped == 1
+
+
+def test_files_have_not_passed_if_their_process_fails_afterwards(suite, tmp_path):
+    failing_late = "import atexit, os\natexit.register(os._exit, 5)\ndef test_it(): pass"
+    job = pytest_job(suite({"test_a.py": failing_late}), [])
+    assert run_jobs(tmp_path, [job], tmp_path / "journal") == 1
+    assert not timing.read(tmp_path / "journal")["tests/test_a.py"].has_passed
+
+
+def test_a_record_keeps_what_did_not_pass_and_drops_what_is_gone(tmp_path):
+    record = tmp_path / "durations.txt"
+    record.write_text("1.0 gone\n2.0 failed\n3.0 passed\n")
+    entries = [timing.Entry("failed", 0.1, has_passed=False), timing.Entry("passed", 4.04)]
+    durations.renew(record, entries, ["passed", "failed", "new"])
+    assert durations.read(record) == {"failed": 2, "passed": 4}
+    assert durations.estimates(["new"], durations.read(record)) == {"new": 3}
+
+
+def test_the_quick_tier_takes_from_every_folder_and_says_what_it_left_out():
+    seconds = {
+        "tests/a/test_1.py": 1,
+        "tests/a/test_2.py": 1,
+        "tests/a/test_3.py": 1,
+        "tests/b/test_1.py": 2,
+        "tests/b/test_2.py": 9,
+        "tests/meta/test_1.py": 50,
+    }
+    taken = quick.chosen(seconds, 4 + 3.1 * quick.COLD_START)
+    assert seconds.keys() - taken == {"tests/a/test_3.py", "tests/b/test_2.py"}
+    assert quick.left_out(seconds, taken).splitlines()[:3] == [
+        "Left out: mypy, and 2 of 6 files of tests.",
+        "    1 of   3 in tests/a",
+        "    1 of   2 in tests/b",
+    ]
+
+
+def test_the_deep_shards_hold_every_file_project_and_mistake_once():
+    jobs = deep.jobs_of_tests(deep.seconds_of_files()) + deep.jobs_of_projects()
+    shards = durations.deal(jobs, 8)
+    projects = [*ROOT.glob("benchmarks/projects/*/"), *ROOT.glob("examples/*/")]
+    patches = [patch for project in projects for patch in project.glob("mistakes/*.patch")]
+    expected = [*FILES, *(path.relative_to(ROOT).as_posix() for path in projects + patches)]
+    units = [unit for shard in shards for job in shard for unit in job.units]
+    assert sorted(units) == sorted(expected)
+    loads = [sum(job.seconds for job in shard) for shard in shards]
+    assert max(loads) - min(loads) <= max(job.seconds for job in jobs)
+
+
+def test_every_known_miss_is_a_planted_mistake():
+    assert known_misses()
+    for name in known_misses():
+        project, _, mistake = name.partition("/")
+        assert (project_named(project) / "mistakes" / f"{mistake}.patch").is_file()
+
+
+@pytest.fixture
+def sitting(tmp_path, monkeypatch, capsys):
+    """Runs a deep suite of two units. Each leaves a mark, and `b` fails while `broken` exists."""
+    scripts = {"a": "echo a >> ran", "b": "echo b >> ran; test ! -e broken"}
+    jobs = [Job(unit, ("sh", "-c", script), (unit,), 60) for unit, script in scripts.items()]
+    monkeypatch.setattr(deep, "ROOT", tmp_path)
+    monkeypatch.setattr(deep, "JOURNALS", tmp_path / "deep")
+    monkeypatch.setattr(deep, "seconds_of_files", dict)
+    monkeypatch.setattr(deep, "jobs_of_projects", lambda: jobs)
+
+    def run(*arguments):
+        (tmp_path / "ran").write_text("")
+        status = deep.main(arguments)
+        return status, sorted((tmp_path / "ran").read_text().split()), capsys.readouterr().out
+
+    return run
+
+
+def test_a_sitting_goes_on_where_the_last_one_stopped(sitting, tmp_path):
+    (tmp_path / "broken").touch()
+    status, ran, output = sitting()
+    assert (status, ran) == (1, ["a", "b"])
+    assert "\nFailed: b\nStill to run" in output
+    assert output.endswith(":\n    1 in b (1)\n")
+    assert sitting("--list")[:2] == (0, [])
+    (tmp_path / "broken").unlink()
+    status, ran, output = sitting()
+    assert (status, ran) == (0, ["b"])
+    assert "has passed whole" in output
+    assert sitting()[:2] == (0, ["a", "b"])
+
+
+def test_a_shard_passes_alone_and_a_restart_forgets_it(sitting):
+    status, ran, output = sitting("--shard=1/2")
+    assert (status, ran) == (0, ["a"])
+    assert "1 of 2 units" in output
+    assert sitting("--only", "a")[:2] == (0, [])
+    assert sitting("--only", "a", "--restart")[:2] == (0, ["a"])
+
+
+def test_a_sitting_that_runs_out_of_time_is_no_pass(sitting, tmp_path):
+    assert sitting("--minutes=0")[:2] == (3, [])
+    job = Job("late", ("false",), ("late",), 1)
+    assert run_jobs(tmp_path, [job], tmp_path / "journal", Deadline(0)) == 0
+    assert not timing.read(tmp_path / "journal")
+
+
+@pytest.mark.parametrize("wrong", ["--shard=3/2", "--shard=0/2", "--shard=1", "--only=nowhere"])
+def test_a_choice_of_nothing_is_refused(sitting, wrong):
+    with pytest.raises(SystemExit, match="2"):
+        sitting(wrong)
+
+
+SKIPS = """
+import pytest
+def test_called(): pytest.skip("Redis is not installed")
+@pytest.mark.skipif(True, reason="no Node.js")
+def test_marked(): pass
+def test_other(): pytest.importorskip("no_such_fakeredis")
+"""
+
+
+def test_a_needed_program_cannot_be_skipped(suite, tmp_path, monkeypatch):
+    whole = "import pytest\npytest.skip('no redis-server', allow_module_level=True)"
+    suite({"test_a.py": SKIPS, "test_b.py": whole})
+    monkeypatch.setenv(needs.VARIABLE, "Redis,Node.js")
+    command = [sys.executable, "-m", "pytest", "-q", "-p", needs.__name__]
+    command.append("--continue-on-collection-errors")
+    ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert "1 failed, 1 skipped, 2 errors in" in ran.stdout

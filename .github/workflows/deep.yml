@@ -1,0 +1,57 @@
+# The deep suite, every night. "Re-run failed jobs" goes on where a shard stopped.
+name: deep
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  # A test that would be skipped for want of one of these fails.
+  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js,etcd,QUORATE_TLC
+
+jobs:
+  shard:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.11"
+          cache: pip
+          cache-dependency-path: constraints.txt
+      - uses: actions/cache@v5
+        with:
+          path: .pytest_cache/quorate
+          key: deep-compiled-${{ matrix.shard }}-${{ github.sha }}
+          restore-keys: deep-compiled-${{ matrix.shard }}-
+      - uses: actions/cache/restore@v5
+        with:
+          path: out/deep
+          key: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-${{ github.run_attempt }}
+          restore-keys: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-
+
+      # `make test-deep` installs packages only as root, and the runner's user is not root.
+      - run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y -qq --no-install-recommends make patch postgresql redis-server \
+            default-jdk-headless golang-go golang-etcd-server-dev golang-github-hashicorp-raft-dev \
+            cargo rustfmt etcd-server
+
+      - run: make test-deep OPTIONS="--shard ${{ matrix.shard }}/${{ strategy.job-total }} --minutes 240"
+
+      - if: failure()
+        uses: actions/cache/save@v5
+        with:
+          path: out/deep
+          key: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-${{ github.run_attempt }}

@@ -1,0 +1,218 @@
+"""`make test-deep`: every test in full, every project of the benchmark, and their mistakes.
+
+A unit of work is a file of tests, the right code of a project, or one planted mistake. A round is
+over when every unit has passed. Until then each sitting leaves a journal in `out/deep`, and the
+next one runs only what has not passed.
+"""
+
+# ruff: noqa: T201 - it is a program
+
+import argparse
+import re
+import shutil
+import subprocess
+import sys
+from collections import Counter, defaultdict
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from quorate.benchmarks.mistakes.planting import EXAMPLES, PROJECTS, known_misses, projects_in
+from quorate.support.limits import Deadline
+from quorate.tests.parts import PARTS, files_by_part
+from quorate.tests.tiers import durations, timing
+from quorate.tests.tiers.durations import ROOT
+from quorate.tests.tiers.jobs import Job, pytest_job, run_jobs
+
+JOURNALS = ROOT / "out" / "deep"
+LONGEST_JOB = 600
+
+# Guesses for units whose deep run is not recorded.
+TIMES_SHALLOW = 8
+RIGHT_CODE_SECONDS = 100
+MISTAKE_SECONDS = 35
+
+
+def seconds_of_files():
+    shallow = durations.estimates(durations.files_of_tests(ROOT), durations.read(durations.SHALLOW))
+    recorded = durations.read(durations.DEEP)
+    return {file: recorded.get(file, own * TIMES_SHALLOW) for file, own in shallow.items()}
+
+
+def jobs_of_tests(seconds, options=()):
+    return [
+        pytest_job({file: seconds[file] for file in run}, ["--deep", *options])
+        for files in files_by_part(PARTS, seconds).values()
+        for run in durations.cut(files, LONGEST_JOB)
+    ]
+
+
+def jobs_of_projects():
+    recorded = durations.read(durations.DEEP)
+
+    def job(path, guess, *arguments):
+        unit = path.relative_to(ROOT).as_posix()
+        command = (sys.executable, "-m", "quorate.benchmarks.mistakes", "--patient", *arguments)
+        return Job(unit, command, (unit,), recorded.get(unit, guess))
+
+    jobs = []
+    for project in projects_in([EXAMPLES, PROJECTS]):
+        jobs.append(job(project, RIGHT_CODE_SECONDS, "--seeds=1", str(project)))
+        for patch in sorted(project.glob("mistakes/*.patch")):
+            only = f"--only={patch.stem}"
+            jobs.append(job(patch, MISTAKE_SECONDS, "--expect-misses", only, str(project)))
+    return jobs
+
+
+def narrowed(jobs, wanted, seconds):
+    """The jobs with only the wanted units."""
+    files = {unit for job in jobs if job.is_pytest for unit in job.units} & wanted
+    tests = jobs_of_tests({file: own for file, own in seconds.items() if file in files})
+    return tests + [job for job in jobs if not job.is_pytest and wanted.issuperset(job.units)]
+
+
+class Round:
+    """The journals of the sittings so far. Each is named by its number and its commit."""
+
+    def __init__(self, folder):
+        self.folder = folder
+
+    def new_journal(self, commit):
+        self.folder.mkdir(parents=True, exist_ok=True)
+        journal = self.folder / f"{len(self._journals()) + 1:04}-{commit}.jsonl"
+        journal.touch()
+        return journal
+
+    def _journals(self):
+        return sorted(self.folder.glob("*.jsonl"))
+
+    def entries(self):
+        found = {}
+        for journal in self._journals():
+            found |= timing.read(journal)
+        return found
+
+    def passed(self):
+        """The commit at which each unit has passed."""
+        commits = {}
+        for journal in self._journals():
+            commits |= dict.fromkeys(timing.read(journal), journal.stem.partition("-")[2])
+        return {name: commits[name] for name, entry in self.entries().items() if entry.has_passed}
+
+    def forget(self):
+        if self.folder.exists():
+            shutil.rmtree(self.folder)
+
+
+def standing(seconds, current):
+    """Tell what has passed, what has failed, and what is still to run, by folder."""
+    entries = {unit: entry for unit, entry in current.entries().items() if unit in seconds}
+    passed = {unit: commit for unit, commit in current.passed().items() if unit in seconds}
+    lines = [f"{len(passed)} of {len(seconds)} units of the deep suite have passed in this round."]
+    lines += [f"  {count} at {commit}" for commit, count in Counter(passed.values()).items()]
+    if skipped := sum(entries[unit].skipped for unit in passed):
+        lines.append(f"  cases that were skipped in them: {skipped}")
+    lines += [f"Known to be missed: {unit}" for unit in passed if _is_known_miss(unit)]
+    lines += [f"Failed: {unit}" for unit in entries if unit not in passed]
+    left = defaultdict(list)
+    for unit, own in seconds.items():
+        if unit not in passed:
+            left[_group(unit)].append(own)
+    if left:
+        minutes = _minutes(map(sum, left.values()))
+        lines.append(f"Still to run, with estimates in processor minutes ({minutes} in all):")
+        lines += [f"  {len(own):3} in {group} ({_minutes(own)})" for group, own in left.items()]
+    return "\n".join(lines)
+
+
+def _is_known_miss(unit):
+    path = Path(unit)
+    return path.suffix == ".patch" and f"{path.parents[1].name}/{path.stem}" in known_misses()
+
+
+def _group(unit):
+    if unit.startswith("tests/"):
+        return "/".join(Path(unit).parent.parts[:2])
+    return unit.partition("/mistakes/")[0]
+
+
+def _minutes(seconds):
+    return max(1, round(sum(seconds) / 60))
+
+
+def _commit():
+    if not shutil.which("git"):
+        return "unknown"
+    command = ["git", "describe", "--always", "--dirty", "--exclude=*"]
+    described = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    return described.stdout.strip() or "unknown"
+
+
+def _shard(text):
+    numbers = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not numbers or not 1 <= int(numbers[1]) <= int(numbers[2]):
+        raise argparse.ArgumentTypeError(f"{text!r} is no shard: write 2/8 for the second of eight")
+    return int(numbers[1]), int(numbers[2])
+
+
+def _parser():
+    parser = argparse.ArgumentParser(
+        prog="quorate.tests.tiers.deep",
+        epilog="Other options go to pytest. Then only tests run, and they count for no round.",
+        allow_abbrev=False,
+    )
+    parser.add_argument("--shard", type=_shard, default=(1, 1), metavar="K/N", help="one of N")
+    parser.add_argument("--only", nargs="+", default=["."], metavar="PATH", help="units below")
+    parser.add_argument("--minutes", type=float, help="start nothing later")
+    parser.add_argument("--list", action="store_true", help="only print what is still to run")
+    parser.add_argument("--restart", action="store_true", help="forget what has passed")
+    parser.add_argument("--record", action="store_true", help="renew the recorded durations")
+    return parser
+
+
+def main(arguments):
+    """Return 0 if all chosen units have passed, 1 for a failure, and 3 if some are still to run."""
+    parser = _parser()
+    given, options = parser.parse_known_args(arguments)
+    files = seconds_of_files()
+    projects = jobs_of_projects()
+    seconds = files | {job.units[0]: job.seconds for job in projects}
+    for path in given.only:
+        if not any(Path(unit).is_relative_to(path) for unit in seconds):
+            parser.error(f"--only {path}: the deep suite has nothing there")
+    number, count = given.shard
+    jobs = durations.deal(jobs_of_tests(files) + projects, count)[number - 1]
+    units = (unit for job in jobs for unit in job.units)
+    wanted = {unit for unit in units if any(map(Path(unit).is_relative_to, given.only))}
+    deadline = Deadline(None if given.minutes is None else given.minutes * 60)
+    current = Round(JOURNALS)
+    if given.restart:
+        current.forget()
+    if given.list:
+        print(standing({unit: own for unit, own in seconds.items() if unit in wanted}, current))
+        return 0
+    if options:
+        tests = jobs_of_tests({file: own for file, own in files.items() if file in wanted}, options)
+        with TemporaryDirectory() as folder:
+            return run_jobs(ROOT, tests, Path(folder, "journal.jsonl"), deadline)
+
+    left = wanted - current.passed().keys()
+    print(f"Running {len(left)} of {len(wanted)} chosen units. --restart forgets earlier passes.")
+    journal = current.new_journal(_commit())
+    try:
+        status = run_jobs(ROOT, narrowed(jobs, left, files), journal, deadline)
+    finally:
+        print(standing(seconds, current))
+    if given.record:
+        durations.renew(durations.DEEP, current.entries().values(), seconds)
+    passed = current.passed().keys()
+    if passed >= seconds.keys():
+        print("The deep suite has passed whole. The next run begins a new round.")
+        current.forget()
+    return status or (0 if passed >= wanted else 3)
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except KeyboardInterrupt:
+        sys.exit(130)
