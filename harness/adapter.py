@@ -227,6 +227,19 @@ class TrustingAdapter(Protocol):
         """
 
 
+@runtime_checkable
+class NamesNetwork(Protocol):
+    """An adapter that says where the spec keeps its messages, so that Quorate need not guess."""
+
+    @property
+    def message_variables(self) -> Collection[str] | None:
+        """The spec's variables that hold messages on their way, such as `("bus",)`.
+
+        Quorate never asks the code for a step that waits for a message in one of them. With an
+        empty tuple, the spec has no messages, and the guards on all its variables are tested.
+        """
+
+
 def is_trusted(adapter: object, label: Label) -> bool:
     """True if an adapter lists a step's action, or its kind, in `trusted`."""
     trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()

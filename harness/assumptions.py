@@ -1,4 +1,4 @@
-"""The guards that an adapter declares to be assumptions about the world, in its `trusted`."""
+"""The assumptions that an adapter declares: in its `trusted`, and in its `message_variables`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
 
-from .adapter import TrustingAdapter
+from .adapter import NamesNetwork, TrustingAdapter
+from .lockstep.torn_steps import NETWORK_NAME
 
 
 @dataclass(frozen=True)
@@ -33,9 +34,10 @@ class TrustedGuard:
 
 @dataclass(frozen=True)
 class Assumptions:
-    """The entries of an adapter's `trusted`."""
+    """The entries of an adapter's `trusted`, and its `message_variables` if it has any."""
 
     entries: tuple[TrustedGuard, ...] = ()
+    message_variables: frozenset[str] | None = None
 
     @classmethod
     def of(cls, adapter: object) -> Assumptions:
@@ -51,7 +53,16 @@ class Assumptions:
             else:
                 action, _, condition = str(entry).partition(":")
                 entries.append(TrustedGuard(action.strip(), condition.strip(), because))
-        return cls(tuple(entries))
+        names = adapter.message_variables if isinstance(adapter, NamesNetwork) else None
+        if isinstance(names, str):
+            names = (names,)
+        return cls(tuple(entries), None if names is None else frozenset(map(str, names)))
+
+    def may_hold_messages(self, variable: str) -> bool:
+        """True for a variable that the adapter lists or, without a list, for a usual name."""
+        if self.message_variables is None:
+            return NETWORK_NAME.fullmatch(variable) is not None
+        return variable in self.message_variables
 
     def covers(self, action: str, kind: Kind, guard: str = "") -> bool:
         """True if a guard is assumed. Without a text, all guards of the action have to be."""

@@ -30,7 +30,6 @@ from .designs import compare, extended, is_cut, state_like
 from .flaw_findings import FlawEvidence, FlawFinding
 from .flaws import FlawTester
 from .lockstep.session_run import BY_ENVIRONMENT
-from .lockstep.torn_steps import NETWORK_NAME
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, replay_on_code
 
 T = TypeVar("T")
@@ -164,7 +163,7 @@ class RepairTester:
         if self._is_of_code or not self._may_deliver(step.label):
             return False
         read = (name for guard in step.guards if not guard.is_negation for name in guard.reads)
-        return any(map(NETWORK_NAME.fullmatch, read))
+        return any(map(Assumptions.of(self.adapter).may_hold_messages, read))
 
     @property
     def _is_of_code(self) -> bool:

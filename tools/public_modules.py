@@ -39,7 +39,7 @@ PUBLIC = {
             "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
             " JudgesProperty KeyedAdapter ListsEffects LostAnswerAdapter PowerLossAdapter"
             " ZerosAdapter"
-            " ReportsEffects"
+            " NamesNetwork ReportsEffects"
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",
         ),

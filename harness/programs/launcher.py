@@ -29,7 +29,7 @@ ANSWER_SECONDS = 10.0
 _MOST_SECONDS = 86_400.0
 _HELLO = encode({"type": "hello", "version": VERSION})
 _GREETING = {"version": int, "mode": str, "options": dict, "seconds": object}
-_STEP_OPTIONS = {"trusted": list}
+_STEP_OPTIONS = {"trusted": list, "message_variables": list}
 
 _inherited: list[ExitStack] = []
 """The processes and folders of a fork's parent, which collecting them as garbage would remove."""
@@ -183,8 +183,9 @@ def _greet(channel: Channel) -> dict[str, Any]:
 def _check_options(channel: Channel, mode: object, options: dict[str, Any]) -> None:
     if mode == "steps":
         channel.check(options, _STEP_OPTIONS, '"options"')
-        if not all(isinstance(action, str) for action in options.get("trusted") or ()):
-            raise channel.wrong_type('"trusted"', options["trusted"], "a list of names")
+        for option in _STEP_OPTIONS:
+            if not all(isinstance(name, str) for name in options.get(option) or ()):
+                raise channel.wrong_type(f'"{option}"', options[option], "a list of names")
     elif mode == "nodes":
         try:
             NodeOptions().updated(without_nulls(options))

@@ -103,6 +103,11 @@ class Program(NodeSystem, ExternalAdapter):
         """See `TrustingAdapter`."""
         return cast(Sequence[str], self.options().get("trusted", ()))
 
+    @property
+    def message_variables(self) -> Sequence[str] | None:
+        """See `NamesNetwork`."""
+        return cast("Sequence[str] | None", self.options().get("message_variables"))
+
     def start(
         self,
         parameters: Mapping[str, Setting],

@@ -100,7 +100,7 @@ class OmissionKind(BaseKind):
     UNTESTED_GUARD = (
         _DOUBT,
         "the code may lack the guard {}",
-        "show more in `project`, raise `StepRefused` for a refusal, or add it to `trusted`",
+        "show more in `project`, raise `StepRefused`, or set `trusted` or `message_variables`",
     )
     ASSUMED_GUARD = _LIMIT, "guards that are assumed: {}", "take them out of `trusted`"
     UNUSED_ASSUMPTION = _LIMIT, "entries of `trusted` that match no guard: {}", "correct them"

@@ -15,6 +15,7 @@ from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.errors import UsageError
 from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.partial_states import Named
 
@@ -56,6 +57,10 @@ class SpecGraph:
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
         self._assumptions = assumptions or Assumptions()
+        for name in sorted(self._assumptions.message_variables or ()):
+            if name not in self.names:
+                what = f"the adapter's `message_variables` has {name!r}, which is no variable"
+                raise UsageError(f"{what} of the spec; those are {', '.join(self.names)}")
         self.others = tuple(
             label
             for label in every
@@ -65,19 +70,20 @@ class SpecGraph:
 
     @cached_property
     def _network(self) -> Network:
-        return Network.of(self.graph, sampled_steps(self.graph))
+        return Network.of(self.graph, list(sampled_steps(self.graph)), self._assumptions)
 
     def may_ask(self, state: int, label: Label) -> bool:
         """False if a step is forbidden as its message is not on its way, or by an assumption."""
         network = self._network
         if network.lacks_message(label, self.graph.state(state)):
             return False
-        may_receive = bool(network.variables) and label.action not in network.carriers
+        receipt = network.receipt(label.action)
+        may_wait = bool(receipt.variables) and not receipt.carriers
         has_conditions = any(entry.condition for entry in self._assumptions.entries)
-        for guard in self.guards(state, label) if may_receive or has_conditions else ():
+        for guard in self.guards(state, label) if may_wait or has_conditions else ():
             if self._assumptions.covers(label.action, label.kind, guard.text):
                 return False
-            if may_receive and network.is_awaited_by(guard):
+            if may_wait and network.is_awaited_by(label.action, guard):
                 return False
         return True
 

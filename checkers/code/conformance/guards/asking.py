@@ -124,6 +124,7 @@ class GuardDriver:
             variables=tuple(self._graph.semantics.variables),
             calls=self.calls,
             patience=self._patience,
+            processes=instance.processes,
             texts=with_strings(instance.ir),
             semantics=instance.reference(),
         )

@@ -65,6 +65,7 @@ class Edge:
     """A step for which the `dropped` guards are false. It has no `target` if it has a `trap`.
 
     `seen` is the code's latest reaction. An edge `is_closed` once its violation has been judged.
+    The code is never asked for one that `is_withheld`.
     """
 
     source: int
@@ -72,6 +73,7 @@ class Edge:
     target: int | None
     dropped: frozenset[Guard]
     trap: TrapKind | None = None
+    is_withheld: bool = False
     seen: Observation | None = None
     is_closed: bool = False
 
@@ -114,6 +116,8 @@ class UnguardedGraph:
         """The design's own states, each with the last step of a shortest run to it."""
         self.forbidden: list[Edge] = []
         """The steps out of those states that the spec does not allow."""
+        self.withheld: list[Edge] = []
+        """Further such steps, for which the code must not be asked."""
         self.is_whole = True
         self.has_assertions = True
         self._numbers: dict[State, int] = {}
@@ -130,8 +134,10 @@ class UnguardedGraph:
         self._depth = dict.fromkeys(self.came, 0)
         waiting = list(self.came)
         for source in islice(waiting, most):
-            for edge in self.edges(source):
-                if edge.dropped:
+            for edge in self._possible(source):
+                if edge.is_withheld:
+                    self.withheld.append(edge)
+                elif edge.dropped:
                     self.forbidden.append(edge)
                 elif edge.target is None:
                     self.has_assertions &= edge.trap is not TrapKind.ASSERT
@@ -179,7 +185,10 @@ class UnguardedGraph:
         return [other for other in alike if other.label.parameters == edge.label.parameters]
 
     def edges(self, source: int) -> list[Edge]:
-        """The steps out of a state, allowed or not."""
+        """The steps out of a state for which the code may be asked, allowed or not."""
+        return [edge for edge in self._possible(source) if not edge.is_withheld]
+
+    def _possible(self, source: int) -> list[Edge]:
         if source not in self._edges:
             self.tick()
             state = self.states[source]
@@ -207,7 +216,7 @@ class UnguardedGraph:
     def _known_in(self, state: State, action: str) -> list[Label]:
         """Some labels of an action, but none with a message that is not on its way in a state."""
         network = self.rule.network
-        key = action, *(state[at] for at in network.carriers.get(action, ()))
+        key = action, *(state[at] for at in network.receipt(action).carriers)
         if key not in self._sent:
             labels = self.rule.known.get(action, ())
             sent = (label for label in labels if not network.lacks_message(label, state))
@@ -215,9 +224,10 @@ class UnguardedGraph:
         return self._sent[key]
 
     def _edge(self, source: int, step: UnguardedStep) -> Edge:
+        is_withheld = self.rule.is_withheld(self.states[source], step)
         if isinstance(step.target, Trap):
-            return Edge(source, step.label, None, step.dropped, step.target.kind)
-        return Edge(source, step.label, self.number(step.target), step.dropped)
+            return Edge(source, step.label, None, step.dropped, step.target.kind, is_withheld)
+        return Edge(source, step.label, self.number(step.target), step.dropped, None, is_withheld)
 
     def false_claims(self, source: int, target: int) -> list[str]:
         """The claims that a step, or the state after it, breaks."""
@@ -280,7 +290,7 @@ class UnguardedGraph:
                     is_complete = False
                     continue
                 came[end] = edge
-                for later in self.edges(end):
+                for later in self._possible(end):
                     heapq.heappush(heap, (depth + 1, next(order), later))
         return SearchResult(None, is_complete)
 

@@ -9,7 +9,6 @@ from functools import cached_property
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions, TrustedGuard
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
-from quorate.harness.lockstep.torn_steps import NETWORK_NAME
 from quorate.language.base.kinds import Kind
 from quorate.language.bound_parameters import size_attributes
 from quorate.language.guards import Guard, UnguardedStep
@@ -35,51 +34,53 @@ class GuardRule:
         self.instance = graph.instance
         self._kinds = {action.name: action.kind for action in graph.instance.ir.actions}
         sample = list(sampled_steps(graph))
-        self._taken = {steps[0].label.action for steps in sample}
+        steered = {action for process in graph.instance.processes for action in process.actions}
+        self._askable = {steps[0].label.action for steps in sample} - steered
         self._names = [variable.name for variable in graph.instance.ir.variables]
-        self._named = set(filter(NETWORK_NAME.fullmatch, self._names))
         self._start = graph.state(int(graph.initial[0]))
-        self._waiting: set[str] = set()
         self._seen: set[Guard] = set()
         self.assumptions = assumptions
-        self.network = Network.of(graph, sample)
+        self.network = Network.of(graph, sample, assumptions)
         self.downtime = Downtime.of(self._names, sample)
         self.known = labels_by_action(graph)
         """Some steps that the design takes."""
-        labels = (label for name in self.network.carriers for label in self.known.get(name, ()))
+        named = (action for action, receipt in self.network.receipts.items() if receipt.carriers)
+        labels = (label for action in named for label in self.known.get(action, ()))
         self._delivered = {x for label in labels for x in self.network.received(label, ())}
-        self.receivers = {name for name, kind in self._kinds.items() if kind is Kind.DELIVER}
-        """The actions that are known to take a message."""
-        self.receivers |= self.network.carriers.keys()
         self.awaited: set[str] = set()
         """The variables in which some guard waits for a message."""
         self.up: set[str] = set()
         """The variables in which some guard looks if a node is up."""
 
     def may_drop(self, guard: Guard) -> bool:
-        """True if the code has to refuse a step for which a guard is false, at least in some state.
+        """True if the code may have to refuse a step for which a guard is false, in some state.
 
-        An action that the instance never takes may be switched off by a parameter.
+        An action that the instance never takes may be switched off by a parameter. A process
+        cannot be asked for a step, since it takes its steps by itself.
         """
-        if guard.action not in self._taken:
+        if guard.action not in self._askable:
             return False
         kind = self._kinds[guard.action]
         self._seen.add(guard)
-        if kind in BY_ENVIRONMENT or self.assumptions.covers(guard.action, kind, guard.text):
+        if kind in BY_ENVIRONMENT or self._is_assumed(guard):
             return False
+        receipt = self.network.receipt(guard.action)
         if awaited := self._awaited_by(guard):
+            if receipt.doubt:
+                return True
             self.awaited |= awaited
-            self.receivers.add(guard.action)
-            self._waiting.add(guard.action)
             if guard.is_drawn:
                 return not _is_routing(guard)
             return bool(guard.reads - awaited) and not guard.reads & self.downtime.flags
         if self._reads_only_flags(guard):
             self.up |= guard.reads
             return True
-        if guard.reads or guard.action not in self.receivers:
+        if guard.reads or not (receipt.variables or kind is Kind.DELIVER):
             return True
-        return guard.action in self.network.carriers and not _is_routing(guard)
+        return bool(receipt.carriers) and not _is_routing(guard)
+
+    def _is_assumed(self, guard: Guard) -> bool:
+        return self.assumptions.covers(guard.action, self._kinds[guard.action], guard.text)
 
     def applies(self, entry: TrustedGuard) -> bool:
         """False for an assumption that names no action, or no guard that was seen to be false."""
@@ -88,7 +89,7 @@ class GuardRule:
         return any(entry.covers(x.action, self._kinds[x.action], x.text) for x in self._seen)
 
     def possible(self, state: State, steps: Sequence[UnguardedStep]) -> Iterator[UnguardedStep]:
-        """Yield those of the steps out of a state that the code's world could ask it for."""
+        """Yield those of the steps out of a state that the code's world may ask it for."""
         restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
         tests = {step: list(filter(self._tests_message, step.dropped)) for step in steps}
         handled: set[Value] = set()
@@ -96,45 +97,53 @@ class GuardRule:
             others = (x for x in steps if not tests[x] and x.label.kind not in BY_ENVIRONMENT)
             handled.update(message for step in others for message in self._received(state, step))
         for step in steps:
-            if self.downtime.rules_out(step, restarts) or self._may_ask_the_dead(state, step):
+            if self.downtime.rules_out(step, restarts):
                 continue
             if not tests[step] or self._is_unwanted(state, step, tests[step], handled):
                 yield step
 
+    def is_withheld(self, state: State, step: UnguardedStep) -> bool:
+        """True for a possible step that may need an unsent message, or a node that is down."""
+        if any(map(self.doubt_on_messages, step.dropped)):
+            return True
+        if not any(map(self._may_be_on_the_actor, step.dropped)):
+            return False
+        values = zip(self._names, state, self._start, strict=True)
+        return any(now != first for name, now, first in values if name in self.downtime.flags)
+
+    def doubt(self, guard: Guard) -> str:
+        """The reason, if there is one, why a guard of withheld steps may be up to the code."""
+        if self._may_be_on_the_actor(guard) and len(self._on_who_is_up(guard.action)) > 1:
+            return "it may be about another node than the one that takes the step"
+        return self.doubt_on_messages(guard)
+
     def uncertainty(self, guard: Guard) -> str:
         """The reason, if there is one, why a dropped guard may describe the code's world."""
-        network = self.network
         if self._reads_only_flags(guard):
             return "the guard may be an assumption about the detection of failures"
         if guard.is_negation or self._tests_message(guard):
             return ""
-        if guard.action in self._waiting - network.carriers.keys() and _FIELD_EQUATION.search(
-            guard.text
-        ):
+        receipt = self.network.receipt(guard.action)
+        if receipt.variables and not receipt.carriers and _FIELD_EQUATION.search(guard.text):
             return "the step does not name its message, so the adapter may have made one up"
-        unsure = network.suspected | (network.variables & self._named)
-        waits_elsewhere = guard.action in self._waiting or guard.action in network.carriers
-        has_no_wait = self._kinds[guard.action] is Kind.DELIVER and not waits_elsewhere
-        is_own_limit = _is_limit(guard) and self._kinds[guard.action] is not Kind.INTERNAL
-        is_about_messages = guard.reads & unsure and not (guard.is_drawn or is_own_limit)
-        return "the guard may only wait for a message" if has_no_wait or is_about_messages else ""
+        if guard.reads & self.network.variables and not guard.is_drawn:
+            return "the guard may be an assumption about the network"
+        return ""
 
     def _awaited_by(self, guard: Guard) -> frozenset[str]:
-        """The variables in which a guard may wait for a message. Clients and timers seldom do."""
-        network = self.network
-        if guard.is_negation:
-            return frozenset()
-        if self._kinds[guard.action] in (Kind.REQUEST, Kind.TIMEOUT):
-            return guard.reads & network.certain
-        if _is_limit(guard) and guard.reads.isdisjoint(network.certain):
-            return frozenset()
-        return guard.reads & network.variables
+        """The variables in which a guard may wait for a message."""
+        awaited = self.network.receipt(guard.action).variables
+        return frozenset() if guard.is_negation else guard.reads & awaited
+
+    def doubt_on_messages(self, guard: Guard) -> str:
+        """The same, if the guard may wait for a message."""
+        return self.network.receipt(guard.action).doubt if self._awaited_by(guard) else ""
 
     def _tests_message(self, guard: Guard) -> bool:
         """True for a dropped guard about a message, as opposed to one about the receiver alone."""
         if guard.reads:
-            return bool(self._awaited_by(guard))
-        return guard.action in self.network.carriers
+            return bool(self._awaited_by(guard)) and not self.doubt_on_messages(guard)
+        return bool(self.network.receipt(guard.action).carriers)
 
     def _is_unwanted(
         self, state: State, step: UnguardedStep, tests: list[Guard], handled: set[Value]
@@ -160,12 +169,17 @@ class GuardRule:
     def _reads_only_flags(self, guard: Guard) -> bool:
         return bool(guard.reads) and guard.reads <= self.downtime.flags
 
-    def _may_ask_the_dead(self, state: State, step: UnguardedStep) -> bool:
-        """True if a step lacks a guard on who is up, in a state in which somebody may be down."""
-        if not any(map(self._reads_only_flags, step.dropped)):
+    def _on_who_is_up(self, action: str) -> set[str]:
+        """The conditions of an action that want some node to be up."""
+        own = (guard for guard in self._seen if guard.action == action and not guard.is_negation)
+        return {guard.text for guard in own if self._reads_only_flags(guard)}
+
+    def _may_be_on_the_actor(self, guard: Guard) -> bool:
+        """True for a guard on who is up, unless an assumed one says that the acting node is."""
+        if not self._reads_only_flags(guard):
             return False
-        values = zip(self._names, state, self._start, strict=True)
-        return any(now != first for name, now, first in values if name in self.downtime.flags)
+        conditions = (x.condition for x in self.assumptions.entries if x.action == guard.action)
+        return self.downtime.flags.isdisjoint(re.findall(r"\w+", " ".join(conditions)))
 
     def is_bound(self, guard: Guard) -> bool:
         """True for a guard that may only keep the instance small, of which code knows nothing.

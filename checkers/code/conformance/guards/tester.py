@@ -15,7 +15,6 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import partial
 from itertools import chain, zip_longest
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
@@ -27,12 +26,11 @@ from quorate.harness.lockstep.session_run import ReplayStopped, call_limit
 from quorate.language.guards import Guard
 from quorate.language.observable import unguarded
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, LimitReached
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 
-from ...stages import CampaignCounts
 from ..engine import ConformanceOptions
 from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
@@ -40,12 +38,12 @@ from ..timeouts import StopReason, run_with_timeouts
 from .asking import GuardDriver, StepCount
 from .findings import assumed_guards, finding_of
 from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
+from .needed import LEAST_STATES, GuardNeeds
 from .rule import GuardRule
 
 _STEPS_PER_STATE = 8
 """The steps of the budget that pay for one state outside the design: in each search for harm, and
 in the searches for need together."""
-_LEAST_STATES = 200  # of any search
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
 _AFTER_REFUSALS = 300  # steps of the runs that go on after refusals
 _WALK = 8  # allowed steps of each such run
@@ -76,15 +74,16 @@ def check_guards(
     """Test the guards for some claims, or all, in about so many steps. Raises KeyboardInterrupt."""
     instance = explored.instance
     rule = GuardRule(explored, Assumptions.of(adapter))
-    semantics = None if instance.processes else unguarded(instance, rule.may_drop)
+    semantics = unguarded(instance, rule.may_drop)
     if semantics is None:
-        what = "processes" if instance.processes else "a spec without source"
-        return GuardCoverage(omissions=(OmissionKind.OTHER_GUARDS.of(f"the guards of {what}"),))
+        omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
+        return GuardCoverage(omissions=(omission,))
     graph = UnguardedGraph(semantics, rule, claims)
     if not (graph.claims or semantics.machine.has_assertions()):
         return GuardCoverage()
-    tester = _GuardTester(graph, explored, adapter, options, StepCount(steps))
-    tester.analyse(Deadline(deadline.remaining / 2))
+    states = max(steps // _STEPS_PER_STATE, LEAST_STATES)
+    needs = GuardNeeds.of(graph, states, Deadline(deadline.remaining / 2))
+    tester = _GuardTester(graph, needs, states, adapter, options, StepCount(steps))
     with outside.recording(), strict_awaiting(adapter):  # A forbidden step may well block.
         tester.drive(deadline)
     return tester.coverage()
@@ -94,19 +93,21 @@ class _GuardTester:
     def __init__(
         self,
         graph: UnguardedGraph,
-        explored: StateGraph,
+        needs: GuardNeeds,
+        states: int,
         adapter: Adapter,
         options: ConformanceOptions,
         done: StepCount,
     ) -> None:
         self._graph = graph
-        self._instance = explored.instance
+        self._instance = graph.rule.instance
         self._adapter = adapter
         self._options = options
         self._done = done
-        self._states = max(done.most // _STEPS_PER_STATE, _LEAST_STATES)
-        self._needed: dict[Guard, Counterexample] = {}
-        self._unneeded: set[Guard] = set()
+        self._states = states
+        self._needed = needs.needed
+        self._unneeded = needs.unneeded
+        self._withheld = needs.withheld
         self._missing: dict[Guard, str] = {}
         self._undecided: dict[Guard, str] = {}
         self._failed: dict[Guard, str] = {}
@@ -115,43 +116,9 @@ class _GuardTester:
         self._findings: list[DivergenceGroup] = []
         self._blocking: set[str] = set()
         self._rounds = 0
-        self._is_late = False
-        self._is_sample = False
+        self._is_late = needs.is_late
+        self._is_sample = not graph.is_whole
         self._is_followed = False
-
-    # -- on the spec -------------------------------------------------------------------------------
-
-    def analyse(self, deadline: Deadline) -> None:
-        """Find the forbidden steps, and a counterexample for each guard that is needed."""
-        graph = self._graph
-        try:
-            with graph.semantics.machine.entered():
-                graph.tick = Deadline(deadline.remaining / 2).check
-                self._explore_design()
-                graph.tick = deadline.check
-                self._find_needed()
-        except LimitReached:
-            self._is_late = True
-
-    def _explore_design(self) -> None:
-        try:
-            self._graph.explore_design(CampaignCounts.configured().states)
-        except LimitReached:
-            self._is_late = True
-        self._is_sample = not self._graph.is_whole
-
-    def _find_needed(self) -> None:
-        seeds: dict[Guard, list[Edge]] = {}
-        for edge in self._graph.forbidden:
-            for guard in edge.dropped if len(edge.dropped) == 1 else ():
-                seeds.setdefault(guard, []).append(edge)
-        most = max(self._states // max(len(seeds), 1), _LEAST_STATES)
-        for guard, edges in seeds.items():
-            found, is_complete = self._graph.search(edges, partial(_drops_only, {guard}), most)
-            if found is not None:
-                self._needed[guard] = found
-            elif is_complete or self._graph.rule.is_bound(guard):
-                self._unneeded.add(guard)
 
     # -- on the code -------------------------------------------------------------------------------
 
@@ -176,7 +143,7 @@ class _GuardTester:
                     self._ask_outside,
                     self._go_on_after_refusals,
                 ],
-                call_limit=call_limit(patience, self._adapter, ()),
+                call_limit=call_limit(patience, self._adapter, self._instance.processes),
                 idle_limit=patience,
                 deadline=deadline,
                 tell=lambda steps: self._options.progress(f"testing guards, {steps:,} steps"),
@@ -373,7 +340,8 @@ class _GuardTester:
         """The reason, if there is one, why the last step of a run must not be asked for."""
         last = run[-1]
         if self._unsent(driver, run):
-            hidden = ", ".join(sorted(self._graph.rule.network.variables - driver.visible))
+            awaited = self._graph.rule.network.receipt(last.label.action).variables
+            hidden = ", ".join(sorted(awaited - driver.visible))
             return f"the adapter does not show in {hidden} if the code has sent a message"
         if last.target is None and not last.dropped:
             return f"an assertion of the spec would then fail in {step_text(last.label)}"
@@ -384,11 +352,12 @@ class _GuardTester:
         graph = self._graph
         network = graph.rule.network
         last = run[-1]
-        hidden = network.variables - driver.visible
-        if not hidden or last.label.action not in graph.rule.receivers or last.source in graph.came:
+        receipt = network.receipt(last.label.action)
+        hidden = receipt.variables - driver.visible
+        if not hidden or last.source in graph.came:
             return False
         fork = next(edge.source for edge in run if not graph.is_of_design(edge))
-        if last.label.action in network.carriers:
+        if receipt.carriers:
             return network.lacks_message(last.label, graph.states[fork])
         return any(graph.named(fork)[name] != graph.named(last.source)[name] for name in hidden)
 
@@ -456,7 +425,7 @@ class _GuardTester:
         return _reaction(edge) is Reaction.TAKEN and self._may_be_taken(edge)
 
     def _may_be_taken(self, edge: Edge) -> bool:
-        if not (edge.dropped <= self._lacked.keys() and self._is_open(edge)):
+        if edge.is_withheld or not (edge.dropped <= self._lacked.keys() and self._is_open(edge)):
             return False
         is_settled = edge.dropped <= self._undecided.keys()
         return not self._leaves_bounds(edge) and (
@@ -468,6 +437,8 @@ class _GuardTester:
     def coverage(self) -> GuardCoverage:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self._graph
+        for guard in self._withheld:
+            self._undecided[guard] = f"the code was not asked, since {graph.rule.doubt(guard)}"
         every = {*self._needed, *self._missing, *self._undecided, *self._unfollowed()}
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
         omissions = list(self._limits())
@@ -489,6 +460,7 @@ class _GuardTester:
 
     def _tested(self, guard: Guard) -> TestedGuard:
         needed = self._needed.get(guard)
+        withheld = self._withheld.get(guard, "")
         because = ""
         if guard in self._missing:
             verdict = GuardVerdict.MISSING
@@ -510,7 +482,7 @@ class _GuardTester:
             action=guard.action,
             condition=guard.text,
             verdict=verdict,
-            claim=self._missing.get(guard) or (needed.claim if needed else ""),
+            claim=self._missing.get(guard) or (needed.claim if needed else withheld),
             place=guard.place,
             refusals=self._refusals[guard],
             because=because,
@@ -526,10 +498,6 @@ class _GuardTester:
             is_listed = guard in self._needed or guard in self._missing or guard in self._undecided
             if not is_listed:
                 yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
-
-
-def _drops_only(guards: set[Guard], edge: Edge) -> bool:
-    return edge.dropped <= guards
 
 
 def _reaction(edge: Edge) -> Reaction | None:

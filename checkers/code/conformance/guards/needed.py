@@ -1,0 +1,85 @@
+"""Finds the guards that a claim needs, by a search of the spec without each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from functools import partial
+
+from quorate.checkers.code.stages import CampaignCounts
+from quorate.language.guards import Guard
+from quorate.support.limits import Deadline, LimitReached
+
+from .graph import Counterexample, Edge, UnguardedGraph
+
+LEAST_STATES = 200
+"""The states outside the design that any search may visit."""
+
+
+@dataclass
+class GuardNeeds:
+    """The `needed` guards, each with a counterexample, and those that are known to be `unneeded`.
+
+    The `withheld` guards may be up to the code, which must not be asked to break them. Each has
+    the claim that needs it, or an empty name if it is about messages and its search did not end.
+    """
+
+    needed: dict[Guard, Counterexample] = field(default_factory=dict)
+    unneeded: set[Guard] = field(default_factory=set)
+    withheld: dict[Guard, str] = field(default_factory=dict)
+    is_late: bool = False
+
+    @classmethod
+    def of(cls, graph: UnguardedGraph, states: int, deadline: Deadline) -> GuardNeeds:
+        """Explore the design, and then so many states outside it for all guards together."""
+        needs = cls()
+        with graph.semantics.machine.entered():
+            try:
+                graph.tick = Deadline(deadline.remaining / 2).check
+                graph.explore_design(CampaignCounts.configured().states)
+            except LimitReached:
+                needs.is_late = True
+            try:
+                graph.tick = deadline.check
+                needs._search(graph, states)
+            except LimitReached:
+                needs.is_late = True
+        return needs
+
+    def _search(self, graph: UnguardedGraph, states: int) -> None:
+        rule = graph.rule
+        asked = _by_guard(graph.forbidden)
+        doubtful = {x: edges for x, edges in _by_guard(graph.withheld).items() if rule.doubt(x)}
+        self.withheld = {
+            x: "" for x in doubtful if rule.doubt_on_messages(x) and not rule.is_bound(x)
+        }
+        most = max(states // max(len(asked) + len(doubtful), 1), LEAST_STATES)
+        for guard, edges in asked.items():
+            found, is_complete = graph.search(edges, partial(_may_be_asked, guard), most)
+            if found is not None:
+                self.needed[guard] = found
+            elif is_complete or rule.is_bound(guard):
+                self.unneeded.add(guard)
+        for guard, edges in doubtful.items():
+            found, is_complete = graph.search(edges, partial(_drops_only, guard), most)
+            if found is not None:
+                self.withheld[guard] = found.claim
+            elif is_complete:
+                self.withheld.pop(guard, None)
+
+
+def _by_guard(edges: Iterable[Edge]) -> dict[Guard, list[Edge]]:
+    """The steps for which a single guard is false."""
+    found: dict[Guard, list[Edge]] = {}
+    for edge in edges:
+        for guard in edge.dropped if len(edge.dropped) == 1 else ():
+            found.setdefault(guard, []).append(edge)
+    return found
+
+
+def _drops_only(guard: Guard, edge: Edge) -> bool:
+    return edge.dropped == {guard}
+
+
+def _may_be_asked(guard: Guard, edge: Edge) -> bool:
+    return _drops_only(guard, edge) and not edge.is_withheld

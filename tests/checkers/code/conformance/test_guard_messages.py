@@ -1,0 +1,303 @@
+"""Guards that may describe the world: the code is not asked to break them, and a doubt says so."""
+
+# ruff: noqa: RUF012
+
+import asyncio
+from dataclasses import dataclass
+
+import pytest
+
+from quorate.harness import Control
+from quorate.language import (
+    Node,
+    Nodes,
+    Spec,
+    action,
+    crash,
+    deliver,
+    invariant,
+    point,
+    process,
+    request,
+    require,
+)
+from quorate.support.errors import UsageError
+
+from .test_guards import Server, doubts, run, variant, verdicts, with_guards
+
+__all__ = ["with_guards"]
+
+
+def reasons(result):
+    return {guard.name: guard.because for guard in result.guards if guard.because}
+
+
+@dataclass(frozen=True)
+class Parcel:
+    item: Node
+
+
+class Post(Spec):
+    """The argument of the delivery is in `ordered` too, which is no network."""
+
+    items: Nodes
+    ordered: set[Node] = set()
+    shipped: set[Node] = set()
+    network: set[Parcel] = set()
+
+    @request
+    def order(self, item: Node) -> None:
+        require(item not in self.shipped)
+        self.ordered.add(item)
+
+    @action
+    def ship(self, item: Node) -> None:
+        require(item in self.ordered and item not in self.shipped)
+        self.shipped.add(item)
+        self.network.add(Parcel(item))
+
+    @deliver
+    def arrive(self, item: Node) -> None:
+        require(Parcel(item) in self.network)
+        self.network.remove(Parcel(item))
+        self.ordered.discard(item)
+
+    @invariant
+    def only_orders(self) -> bool:
+        return all(parcel.item in self.ordered for parcel in self.network)
+
+
+class Office(Server):
+    def __init__(self):
+        self.ordered = set()
+        self.shipped = set()
+        self.network = set()
+
+    def order(self, item):
+        if item not in self.shipped:
+            self.ordered.add(item)
+
+    def ship(self, item):
+        if item not in self.shipped:
+            self.shipped.add(item)
+            self.network.add(Parcel(item))
+
+    def arrive(self, item):
+        self.network.remove(Parcel(item))
+        self.ordered.discard(item)
+
+
+def test_a_set_that_has_the_argument_of_a_delivery_is_not_its_network():
+    found = verdicts(run(Office, Post, {"items": 1}))
+    assert found == {"ship: item in self.ordered": "missing"}
+
+
+@dataclass(frozen=True)
+class Ack:
+    voter: Node
+
+
+class Quorum(Spec):
+    voters: Nodes
+    msgs: set[Ack] = set()
+    is_committed: bool = False
+
+    @action
+    def vote(self, voter: Node) -> None:
+        self.msgs.add(Ack(voter))
+
+    @action
+    def commit(self) -> None:
+        require(len(self.msgs) == len(self.voters))
+        self.is_committed = True
+
+    @invariant
+    def unanimous(self) -> bool:
+        return not self.is_committed or len(self.msgs) == len(self.voters)
+
+
+class Coordinator(Server):
+    def __init__(self):
+        self.msgs = set()
+        self.is_committed = False
+
+    def vote(self, voter):
+        self.msgs.add(Ack(voter))
+
+    def commit(self):
+        self.is_committed = True
+
+
+COUNTING = "commit: len(self.msgs) == len(self.voters)"
+
+
+def test_a_guard_that_counts_messages_is_a_doubt():
+    result = run(Coordinator, Quorum, {"voters": 2})
+    assert reasons(result) == {
+        COUNTING: "the code was not asked, since it counts the messages in msgs"
+    }
+    assert result.guards[0].claim == "unanimous"
+    assert doubts(result) == {"UNTESTED_GUARD"}
+
+
+@pytest.mark.parametrize(
+    ("voters", "adapter", "expected"),
+    [
+        (1, {}, {}),
+        (2, {"trusted": (COUNTING,)}, {COUNTING: "assumed"}),
+        (2, {"message_variables": ()}, {COUNTING: "missing"}),
+    ],
+)
+def test_one_message_or_a_declaration_leaves_no_doubt(voters, adapter, expected):
+    result = run(Coordinator, Quorum, {"voters": voters}, **adapter)
+    assert verdicts(result) == expected
+    assert not doubts(result)
+
+
+class Flag(Spec):
+    is_sent: bool = False
+    is_done: bool = False
+
+    @action
+    def send(self) -> None:
+        self.is_sent = True
+
+    @deliver
+    def take(self) -> None:
+        require(self.is_sent)
+        self.is_done = True
+
+    @invariant
+    def in_order(self) -> bool:
+        return self.is_sent or not self.is_done
+
+
+@pytest.mark.parametrize(
+    ("adapter", "expected"),
+    [({}, {"take: self.is_sent": "undecided"}), ({"message_variables": "is_sent"}, {})],
+)
+def test_a_delivery_whose_message_is_a_flag_is_never_asked_for_too_early(adapter, expected):
+    too_early = []
+
+    class Receiver(Server):
+        def __init__(self):
+            self.is_sent = False
+            self.is_done = False
+
+        def send(self):
+            self.is_sent = True
+
+        def take(self):
+            too_early.append(not self.is_sent)
+            self.is_done = True
+
+    assert verdicts(run(Receiver, Flag, {}, **adapter)) == expected
+    assert set(too_early) == {False}
+
+
+def test_a_misspelt_message_variable_is_refused():
+    with pytest.raises(UsageError, match="'mgs', which is no variable of the spec"):
+        run(Coordinator, Quorum, {"voters": 1}, message_variables=["mgs"])
+
+
+class Mirrors(Spec):
+    primary_up: bool = True
+    backup_up: bool = True
+    is_unmirrored: bool = False
+
+    @crash
+    def lose_primary(self) -> None:
+        require(self.primary_up)
+        self.primary_up = False
+
+    @crash
+    def lose_backup(self) -> None:
+        require(self.backup_up)
+        self.backup_up = False
+
+    @request
+    def write(self) -> None:
+        require(self.primary_up and self.backup_up)
+        self.is_unmirrored = self.is_unmirrored or not self.backup_up
+
+    @invariant
+    def mirrored(self) -> bool:
+        return not self.is_unmirrored
+
+
+class Primary(Server):
+    def __init__(self):
+        self.primary_up = True
+        self.backup_up = True
+        self.is_unmirrored = False
+
+    def lose_primary(self):
+        self.primary_up = False
+
+    def lose_backup(self):
+        self.backup_up = False
+
+    def write(self):
+        assert self.primary_up
+        if self.backup_up:
+            return
+        self.write_alone()
+
+    def write_alone(self):
+        self.is_unmirrored = True
+
+
+def test_a_guard_that_another_node_is_up_is_a_doubt():
+    result = run(Primary, Mirrors, {})
+    assert verdicts(result) == {"write: self.backup_up": "undecided"}
+    assert "another node" in reasons(result)["write: self.backup_up"]
+
+
+@pytest.mark.parametrize(
+    ("session", "verdict"),
+    [(Primary, "undecided"), (variant(Primary, write_alone=lambda self: None), "kept")],
+)
+def test_it_is_tested_once_the_adapter_says_which_node_acts(session, verdict):
+    result = run(session, Mirrors, {}, trusted=("write: self.primary_up",))
+    assert verdicts(result)["write: self.backup_up"] == verdict
+
+
+class Upload(Spec):
+    is_stored: bool = False
+    is_published: bool = False
+
+    @process
+    async def store(self) -> None:
+        await point("write")
+        self.is_stored = True
+
+    @request
+    def publish(self) -> None:
+        require(self.is_stored)
+        self.is_published = True
+
+    @invariant
+    def published_is_stored(self) -> bool:
+        return self.is_stored or not self.is_published
+
+
+class Uploader(Server):
+    is_careless = False
+
+    def __init__(self):
+        self.is_stored = False
+        self.is_published = False
+
+    async def store(self):
+        await asyncio.sleep(0)
+        self.is_stored = True
+
+    def publish(self):
+        self.is_published = self.is_stored or self.is_careless
+
+
+@pytest.mark.parametrize(("is_careless", "verdict"), [(False, "kept"), (True, "missing")])
+def test_the_actions_beside_a_process_have_their_guards_tested(is_careless, verdict):
+    session = variant(Uploader, is_careless=is_careless)
+    result = run(session, Upload, {}, control=Control.SCHEDULED)
+    assert verdicts(result) == {"publish: self.is_stored": verdict}
