@@ -568,12 +568,15 @@ class _Campaign:
                 self.finding = _Finding(stage, about, instance, replace(groups.pop(0), doubt=None))
             known = [group.guard.names for group in self.tolerated if group.guard]
             self.tolerated += [x for x in groups if x.guard and x.guard.names not in known]
+        if self.guard_steps:
+            self.omissions += self._unused_assumptions()
+
+    def _unused_assumptions(self) -> list[Omission]:
         used = {guard.name for guard in self.guards if guard.verdict is GuardVerdict.ASSUMED}
-        written = (
-            x.name for x in Assumptions.of(self.adapter).entries if isinstance(x.action, str)
-        )
+        entries = Assumptions.of(self.adapter).entries
+        written = (entry.name for entry in entries if isinstance(entry.action, str))
         unused = (f"`{name}`" for name in written if name not in used)
-        self.omissions += OmissionKind.UNUSED_ASSUMPTION.each(unused if self.guard_steps else ())
+        return OmissionKind.UNUSED_ASSUMPTION.each(unused)
 
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""

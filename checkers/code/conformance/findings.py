@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 import numpy as np
 
 from quorate.language.values.labels import Label
 from quorate.support.shrinking import shrink
-from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta
+from quorate.traces.trace import Outcome, Setting, Trace
 
 from .driving import PlannedWalk, WalkFailure
 from .graph import SpecGraph
 from .planning import ShortestPathTree
-from .result import Divergence, DivergenceGroup
+from .result import Divergence, DivergenceGroup, campaign_meta
 
 
 class _DivergenceKey(NamedTuple):
@@ -130,13 +130,9 @@ class DivergenceCollector:
         walk = failure.walk
         taken = failure.taken + (failure.move is not None)
         states = [spec.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
-        meta = TraceMeta(
-            model=instance.name,
+        meta = replace(
+            campaign_meta(instance, failure.reason),
             parameters=self.parameters,
-            flaws=instance.flaws,
-            engine="conform",
-            processes=instance.processes,
-            note=failure.reason,
             forbidden=None if failure.beyond is None else spec.others[failure.beyond],
         )
         labels = tuple(map(spec.label, walk.moves[:taken]))

@@ -12,6 +12,7 @@ from quorate.harness.adapter import Control
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from quorate.harness.replay import IMPLEMENTATION, SPEC
+from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.earlier_arguments import convert_texts, earlier_arguments
@@ -20,7 +21,7 @@ from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.differences import FieldDiff, unified
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import Outcome, Setting, Trace
+from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 
 from ..stages import CampaignStage
 from .tested_guards import GuardVerdict, TestedGuard
@@ -466,3 +467,15 @@ class Conformance:
         if outcomes or self.reasons or (self.covered < self.wanted and not self.is_cut_short):
             return ConformanceVerdict.INCONCLUSIVE
         return ConformanceVerdict.CONFORMS
+
+
+def campaign_meta(instance: Instance, note: str) -> TraceMeta:
+    """The header of a trace that a campaign has found in an instance."""
+    return TraceMeta(
+        model=instance.name,
+        parameters=stored(instance.parameters),
+        flaws=instance.flaws,
+        engine="conform",
+        processes=instance.processes,
+        note=note,
+    )

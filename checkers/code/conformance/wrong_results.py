@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from quorate.harness.lockstep.result_record import WrongResult
 from quorate.harness.lockstep.session_run import ReasonParts
 from quorate.language.instance import Instance
-from quorate.traces.trace import Outcome, Trace, TraceMeta
+from quorate.traces.trace import Outcome, Trace
 
-from .result import Divergence, DivergenceGroup
+from .result import Divergence, DivergenceGroup, campaign_meta
 
 
 def result_group(wrong: WrongResult, instance: Instance) -> DivergenceGroup:
     """The divergence of a wrong result. `instance` is the spec in any size."""
     run = wrong.run
-    meta = TraceMeta(
-        model=instance.name,
+    meta = replace(
+        campaign_meta(instance, wrong.reason),
         parameters=run.parameters,
-        flaws=instance.flaws,
-        engine="conform",
-        processes=instance.processes,
-        note=wrong.reason,
         keys=run.keys,
         needs_result=True,
     )

@@ -10,9 +10,9 @@ from quorate.language.instance import Instance
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
-from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
+from quorate.traces.trace import Outcome, Trace
 
-from ..result import Divergence, DivergenceGroup, MissingGuard
+from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_meta
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph
 from .rule import GuardRule
@@ -31,13 +31,7 @@ def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> Di
     variables = tuple(graph.semantics.variables)
     states = tuple(map(graph.forms.state, (*(graph.states[x.source] for x in run), last.values)))
     labels = tuple(graph.forms.label(step.label) for step in run)
-    meta = TraceMeta(
-        model=instance.name,
-        parameters=stored(instance.parameters),
-        flaws=instance.flaws,
-        engine="conform",
-        note=f"the code lacks {names}",
-    )
+    meta = campaign_meta(instance, f"the code lacks {names}")
     attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
     kind = graph.semantics.safety[claim].value
     trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))

@@ -27,9 +27,9 @@ from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
-from quorate.traces.trace import Outcome, Trace, TraceMeta, setting_text
+from quorate.traces.trace import Outcome, Trace, setting_text
 
-from ..result import DivergenceGroup
+from ..result import DivergenceGroup, campaign_meta
 from ..workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
@@ -516,14 +516,7 @@ def _difference(instance: Instance, run: SpecRun) -> str:
 
 
 def _group(instance: Instance, size: Size, failure: RunFailure) -> DivergenceGroup:
-    meta = TraceMeta(
-        model=instance.name,
-        parameters=size.parameters,
-        flaws=instance.flaws,
-        engine="conform",
-        processes=instance.processes,
-        note=failure.divergence.reason,
-    )
+    meta = replace(campaign_meta(instance, failure.divergence.reason), parameters=size.parameters)
     names = tuple(variable.name for variable in instance.ir.variables)
     trace = Trace(names, failure.run.states, failure.run.labels, meta)
     return DivergenceGroup(failure.divergence, 1, trace)

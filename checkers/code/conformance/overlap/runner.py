@@ -54,14 +54,14 @@ from quorate.support.shrinking import shrink
 from quorate.traces.differences import FieldDiff
 from quorate.traces.display.events import SYSTEM
 from quorate.traces.partial_states import IGNORE, Named
-from quorate.traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
+from quorate.traces.trace import Outcome, StepOverlap, Trace, stored
 
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
 from ...judge import Judge, Judgement
-from ..result import Divergence, DivergenceGroup
+from ..result import Divergence, DivergenceGroup, campaign_meta
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
 
@@ -304,15 +304,7 @@ class CaseRunner(ABC):
             messages=case.messages,
             resource=case.moment.resource,
         )
-        meta = TraceMeta(
-            model=self.instance.name,
-            parameters=stored(self.instance.parameters),
-            flaws=self.instance.flaws,
-            engine="conform",
-            processes=self.instance.processes,
-            note=reason,
-            overlap=overlap,
-        )
+        meta = replace(campaign_meta(self.instance, reason), overlap=overlap)
         states = (*case.states, *(state for _, state in taken))
         names = tuple(variable.name for variable in self.instance.ir.variables)
         trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)

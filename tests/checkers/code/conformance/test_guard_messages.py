@@ -301,3 +301,4 @@ def test_the_actions_beside_a_process_have_their_guards_tested(is_careless, verd
     session = variant(Uploader, is_careless=is_careless)
     result = run(session, Upload, {}, control=Control.SCHEDULED)
     assert verdicts(result) == {"publish: self.is_stored": verdict}
+    assert all(group.trace.meta.processes for group in result.groups)

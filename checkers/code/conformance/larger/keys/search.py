@@ -20,9 +20,9 @@ from quorate.support.limits import NO_DEADLINE
 from quorate.support.omissions import Omission
 from quorate.support.shrinking import shrink
 from quorate.support.suggestions import unknown
-from quorate.traces.trace import KeyedSteps, Outcome, Trace, TraceMeta, stored
+from quorate.traces.trace import KeyedSteps, Outcome, Trace
 
-from ...result import DivergenceGroup
+from ...result import DivergenceGroup, campaign_meta
 from ..drawing import RunPlan
 from ..driving import CodeUnderTest, RunCounts
 from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk, given_steps
@@ -127,15 +127,7 @@ class KeyTester:
     def group(self, failure: KeyedFailure) -> DivergenceGroup:
         """The failure with a trace: the run of its key, and the steps of all keys."""
         instance = self.instance
-        meta = TraceMeta(
-            model=instance.name,
-            parameters=stored(instance.parameters),
-            flaws=instance.flaws,
-            engine="conform",
-            processes=instance.processes,
-            note=failure.divergence.reason,
-            keys=failure.steps,
-        )
+        meta = replace(campaign_meta(instance, failure.divergence.reason), keys=failure.steps)
         trace = Trace(self._judge.names, failure.run.states, failure.run.labels, meta)
         return DivergenceGroup(failure.divergence, 1, trace)
 
