@@ -19,7 +19,9 @@ def _rows() -> Iterator[tuple[str, str, str]]:
     for old, sign, *new in filter(None, lines):
         old = f"quorate.{old}"
         if old.endswith(":"):
-            old, sign, new = f"{old}*", "=", [f"{old.removeprefix('quorate.')}*", sign, *new]
+            new = [f"{old.removeprefix('quorate.')}*", sign, *new]
+            old = f"{old}*"
+            sign = "="
         if old.endswith("*"):
             for names in (one.split("=") for one in new[1:]):
                 yield old[:-1] + names[0], sign, f"quorate.{new[0][:-1]}{names[-1]}"
@@ -82,7 +84,8 @@ class _Package(ModuleType):
 
 def add_old_names(module: ModuleType) -> None:
     """Give a module the names that it had. A top folder, which loads before us, calls this."""
-    own, folders = vars(module).get("__getattr__"), vars(module).get("__path__", [])
+    own = vars(module).get("__getattr__")
+    folders = vars(module).get("__path__", [])
     renamed = NAMES.get(module.__name__, {})
 
     def find(name: str) -> Any:
@@ -145,7 +148,8 @@ class _RemovedLoader:
         return None
 
     def exec_module(self, module: ModuleType) -> None:
-        old, new = module.__name__, current(module.__name__)
+        old = module.__name__
+        new = current(module.__name__)
         if old == new:
             module.__file__ = None
             add_old_names(module)

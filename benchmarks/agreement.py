@@ -42,7 +42,8 @@ class EnginesAgreedVerdict:
     explored: CheckResult
 
     def __str__(self) -> str:
-        found, seconds = self.bounded, self.bounded.seconds
+        found = self.bounded
+        seconds = self.bounded.seconds
         what = ", ".join(f"{name} in {length}" for name, length in sorted(lengths(found)))
         if found.verdict is Verdict.INCONCLUSIVE:
             what = f"nothing up to {found.depth} states"
@@ -81,7 +82,8 @@ def compare(
 
 def _same(bounded: CheckResult, explored: CheckResult) -> bool:
     """Return True if two results agree up to the depth that both reached."""
-    ours, theirs = lengths(bounded), lengths(explored)
+    ours = lengths(bounded)
+    theirs = lengths(explored)
     if bounded.verdict is Verdict.ERROR:
         # The explorer leaves a state where a step fails: it may not see what else is wrong.
         bounds = {found for found in ours if found[0] == "bounds"}
@@ -173,7 +175,8 @@ def main(words: Sequence[str]) -> Status:
         except UsageError as error:
             told = f"not asked: {error}"
         except InternalDisagreement as error:
-            told, status = f"DISAGREEMENT: {error}", Status.INTERNAL
+            told = f"DISAGREEMENT: {error}"
+            status = Status.INTERNAL
         print(f"{model.name + '/' + entry.name:<56} {told}", flush=True)
     return status
 

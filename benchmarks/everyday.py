@@ -196,7 +196,8 @@ def print_specs(names: Sequence[str], ours: Installation, given: argparse.Namesp
     """Print a line for each spec, and their geometric mean and median."""
     print(f"{'':16}{'states':>10}{'bits':>7}{'bytes':>7}{'cold':>7}{'warm':>7}", end="")
     print(f"{'states/s':>12}{'TLC':>9}{'times':>7}", flush=True)
-    rates, ratios = [], []
+    rates = []
+    ratios = []
     for name in names:
         workload = (SMALL if given.small else SPECS)[name]
         first = ours.warm_up(workload)
@@ -224,7 +225,8 @@ def print_specs(names: Sequence[str], ours: Installation, given: argparse.Namesp
 
 def compiled_c(workload: Workload, folder: Path) -> Callable[[], float]:
     """Compile the search in C. The result runs it, verifies its counts and gives its seconds."""
-    program, source = folder / "replication", _HERE / "baselines" / "replication.c"
+    program = folder / "replication"
+    source = _HERE / "baselines" / "replication.c"
     sizes = [f"-D{one.upper()}" for one in workload.parameters.split()]
     subprocess.run(["gcc", "-O3", *sizes, "-o", str(program), str(source)], check=True)
 

@@ -44,13 +44,17 @@ def searched(names: Sequence[str], most: int) -> Iterator[tuple[str, Sequence[in
 
 def record(searches: Sequence[Sequence[int]], first: float, last: float) -> str:
     """A row of the table, on the forecasts while a share from `first` to `last` was found."""
-    ranged, right, widths, above = [], [], [], []
+    ranged = []
+    right = []
+    widths = []
+    above = []
     for levels in searches:
         total = sum(levels)
         for depth, (seen, then) in enumerate(pairwise(accumulate(levels)), 1):
             if not max(1000, first * total) <= seen < last * total:
                 continue
-            (low, high), weight = total_states(levels[:depth]), math.log(then / seen)
+            low, high = total_states(levels[:depth])
+            weight = math.log(then / seen)
             ranged.append((high < math.inf, weight))
             if high < math.inf:
                 right.append((low <= total <= high, weight))

@@ -108,7 +108,8 @@ def by_tlc(module: TlaModule, command: Sequence[str], states: int) -> SearchTimi
 
 def compare(case: SpinBenchmark, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
     """Measure a case and print it. Raises AssertionError if a count is wrong."""
-    model, given = find(case.model), assignments(case.parameters)
+    model = find(case.model)
+    given = assignments(case.parameters)
     settings = replace(resolve_settings(model, set_=given, symmetry=False), properties=())
     instance = build(model, settings.parameters, ())
     prepare(instance, case.properties)
@@ -128,7 +129,8 @@ def compare(case: SpinBenchmark, rounds: int, *, spin: bool, java: Sequence[str]
         assert all(run.states == case.states for run in runs), f"{name}: {runs}"
         best = min(runs, key=lambda run: run.seconds)
         each = "" if best.memory_bytes is None else f"{best.memory_bytes / case.states:.1f}"
-        rate, ratio = case.states / best.seconds, best.seconds / ours
+        rate = case.states / best.seconds
+        ratio = best.seconds / ours
         print(f"  {name:<8}{best.seconds:>9.2f}{rate:>13,.0f}{each:>15}{ratio:>18,.1f}", flush=True)
 
 
@@ -138,7 +140,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--small", action="store_true", help="only see that it works")
     options = parser.parse_args(arguments)
-    spin, java = bool(shutil.which("spin") and shutil.which("gcc")), tlc.tlc_command()
+    spin = bool(shutil.which("spin") and shutil.which("gcc"))
+    java = tlc.tlc_command()
     if not spin:
         print("SPIN is not here: it needs the commands `spin` and `gcc`")
     if not java:

@@ -24,9 +24,11 @@ MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")
 
 def measured(cases: list[SpecCheckJob], traces: Path) -> tuple[float, float, int]:
     """Seconds on the clock, seconds of all processors, and how many verdicts were there already."""
-    before, began = os.times(), time.perf_counter()
+    before = os.times()
+    began = time.perf_counter()
     judged = list(judge_all(cases, trace_dir=traces))
-    seconds, after = time.perf_counter() - began, os.times()
+    seconds = time.perf_counter() - began
+    after = os.times()
     assert all(one.ci_verdict is CiVerdict.EXPECTED for one in judged)
     spent = sum(after[:4]) - sum(before[:4])
     return seconds, spent, sum(one.cached for one in judged)

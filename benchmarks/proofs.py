@@ -32,7 +32,8 @@ def main(names: list[str]) -> int:
     """Prove the models of these names, or all that have invariants to prove."""
     known = manifests()
     chosen = names or [name for name, manifest in known.items() if manifest.inductive]
-    total, open_ = 0.0, 0
+    total = 0.0
+    open_ = 0
     for name in chosen:
         result = proved(from_manifest(known[name]))
         slowest = max(result.queries, key=lambda query: query.seconds)

@@ -24,7 +24,10 @@ def _told(counts: Counter[str]) -> str:
 
 def main(models: Sequence[str]) -> int:
     """Review and print."""
-    statuses, worths, kinds, longest = Counter[str](), Counter[str](), Counter[str](), 0.0
+    statuses = Counter[str]()
+    worths = Counter[str]()
+    kinds = Counter[str]()
+    longest = 0.0
     for name in models or manifests():
         begun = time.perf_counter()
         command = [str(Path(sys.executable).with_name("quorate")), "review", name, "--json", "-"]

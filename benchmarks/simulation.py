@@ -59,13 +59,17 @@ class SimulationTiming:
         seed = taken = 0
         seconds = 0.0
         while taken < self.events:
-            best, count = math.inf, 0
+            best = math.inf
+            count = 0
             for _ in range(self.rounds):
                 began = time.process_time()
                 run = play(seed=seed, events=length)
-                best, count = min(best, time.process_time() - began), len(run.steps)
+                best = min(best, time.process_time() - began)
+                count = len(run.steps)
                 assert run.violated is None, (self.instance.name, seed, run.violated, run.raised)
-            seed, taken, seconds = seed + 1, taken + count, seconds + best
+            seed = seed + 1
+            taken = taken + count
+            seconds = seconds + best
         return taken / seconds
 
 
@@ -74,12 +78,14 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     name, against, parameters, _ = CLUSTERS[0]
     model = find(name)
     settings = resolve_settings(model, set_=[f"{key}={value}" for key, value in parameters.items()])
-    seeds, pool = itertools.count(), ProcessPool(workers)
+    seeds = itertools.count()
+    pool = ProcessPool(workers)
     runs = simulate_in_parallel(model, settings, against, seeds, events=length, pool=pool)
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass
-        began, count = time.perf_counter(), 0
+        began = time.perf_counter()
+        count = 0
         while count < events:
             count += next(runs).events
         return count / (time.perf_counter() - began)

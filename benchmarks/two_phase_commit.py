@@ -82,7 +82,8 @@ def processes(rms: int, rounds: int) -> None:
     for _ in range(rounds):
         for workers, times in seconds.items():
             times.append(float(_apart("seconds_apart", rms, workers)[0]))
-    one, two = median(seconds[1]), median(seconds[2])
+    one = median(seconds[1])
+    two = median(seconds[2])
     print(
         f"  in processes of their own {one / two:.2f} times one (medians: {one:.2f}, {two:.2f} s)"
     )
@@ -115,7 +116,8 @@ def machine(rms: int, rounds: int) -> None:
         ]
         return max(float(process.communicate()[0]) for process in running)
 
-    alone, both = at_once(1), at_once(2)
+    alone = at_once(1)
+    both = at_once(2)
     print(f"  two processes at once     {2 * alone / both:.2f} times the work of one")
 
 

@@ -34,7 +34,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     instance = build(model, parameters, ())
     lines = event_log(given.seed, max(given.events))
     order = None if given.order is None else EventOrder(given.order)
-    wrong, first = 0, 0.0
+    wrong = 0
+    first = 0.0
     print(f"{'events':>7} {'crashes':>7} {'read':>8} {'run':>8} {'events/s':>9} {'growth':>7}")
     for length in given.events:
         seen = Counter(json.loads(line)["event"] for line in lines[:length])

@@ -46,7 +46,8 @@ def reusing_dataclass_code() -> Iterator[None]:
 
 def _loaded(entry: bytes) -> dict[str, bytes]:
     """The code by its text; none if the entry is damaged."""
-    checksum, content = entry[:4], entry[4:]
+    checksum = entry[:4]
+    content = entry[4:]
     return marshal.loads(content) if content and checksum == _checksum(content) else {}
 
 

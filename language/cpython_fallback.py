@@ -134,7 +134,8 @@ def _require_meaning(machine: SpecMachine) -> None:
     from .cpython.guards import mutating_names
     from .cpython.reachable_code import COLLECTOR, span_in
 
-    sources, sink = SourceCache(), DiagnosticSink()
+    sources = SourceCache()
+    sink = DiagnosticSink()
     for owner in spec_classes(machine.program.spec):
         check_methods(owner, sources, sink)
     found = [one for one in sink.all() if one.code is Code.DECLARATION]

@@ -227,7 +227,8 @@ class Instance:
             return None
         if self._reference is None or origin.followed or _ranges_over_strings(self.ir):
             return None
-        sizes, left = dict(capacities.sizes), MOST_STRINGS - len(capacities.stored)
+        sizes = dict(capacities.sizes)
+        left = MOST_STRINGS - len(capacities.stored)
         if StringFact.SURVEYED not in sizes:
             found, ended = new_strings(self._reference, self.ir, left)
             sizes |= {StringFact.SURVEYED: 1} if ended else {}
@@ -257,11 +258,14 @@ class Instance:
         if self._origin is not None and sizes != self.capacities:
             vars(self).update(vars(self._origin.again(CapacityTable(sizes))))
 
-    rooms, take_rooms = capacities, take_capacities  # their earlier names
+    # Their earlier names.
+    rooms = capacities
+    take_rooms = take_capacities
 
     def edited(self, edit: Callable[[SpecIR], SpecIR]) -> Instance:
         """An instance with a changed IR, which keeps the change when it grows."""
-        ir, origin = edit(self.ir), None
+        ir = edit(self.ir)
+        origin = None
         if self._origin is not None and self._origin.ir is self.ir:
             again = self._origin.again
             origin = replace(self._origin, ir=ir, again=lambda table: again(table).edited(edit))
@@ -283,7 +287,8 @@ class Instance:
 
         Its claims stay as they are, also where they call the same helpers.
         """
-        origin, sink = self._origin, DiagnosticSink()
+        origin = self._origin
+        sink = DiagnosticSink()
         assert origin is not None
         translate = partial(build_ir, followed=origin.followed)
         shape = replace(origin.shape, unsafe={})
@@ -303,7 +308,8 @@ class Instance:
         """
         if self._origin is None or self._origin.ir is not self.ir or self._reference is None:
             return self.ir
-        shape, sink = replace(self._origin.shape, unfolded=frozenset(sizes)), DiagnosticSink()
+        shape = replace(self._origin.shape, unfolded=frozenset(sizes))
+        sink = DiagnosticSink()
         ir = build_ir(shape, self._origin.properties, SourceCache(), sink, followed=True)
         sink.raise_if_any()
         return ir
@@ -357,8 +363,11 @@ class _InstantiateArgs:
 
 
 def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instance:
-    spec, flaws, followed = request.spec, request.flaws, request.followed
-    sources, sink = request.sources, DiagnosticSink()
+    spec = request.spec
+    flaws = request.flaws
+    followed = request.followed
+    sources = request.sources
+    sink = DiagnosticSink()
     with declaration_errors(sources, sink):
         spec = with_parameters(spec, request.parameters)
         known = flaws_of(spec)

@@ -236,7 +236,8 @@ def _wrong_calls(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
                 continue  # It may hold something else later.
             for use in (use for use in written.uses(name) if not hasattr(value, use.attr)):
                 if intended := next((one for one in _EMPTY if hasattr(one, use.attr)), None):
-                    kind, empty = type(value).__name__, _EMPTY[type(value)]
+                    kind = type(value).__name__
+                    empty = _EMPTY[type(value)]
                     message = f"{name} starts as `{empty}`, a {kind}, which has no {use.attr!r}"
                     advice = f"for a {intended.__name__}, write `{name} = {_EMPTY[intended]}`"
                     yield written.error(use, message, advice)

@@ -80,7 +80,8 @@ def outline_of(
 ) -> SpecOutline:
     """The outline of a spec under CPython."""
     machine = semantics.machine
-    program, rules = machine.program, machine.rules
+    program = machine.program
+    rules = machine.rules
     variables = (program.variables[name] for name in program.names)
     actions = tuple(
         Action(one.name, one.kind, tuple(Parameter(name, OBJECT) for name in one.parameters), ())

@@ -41,7 +41,8 @@ def cases(claim: Property, universe: Universe) -> list[ClaimWithArguments]:
         return [ClaimWithArguments(one, claim.predicate, claim.when) for one in claim.cases]
     found = []
     for binding in product(*(enumerate(values_of(p.type, universe)) for p in claim.parameters)):
-        predicate, when = claim.predicate, claim.when
+        predicate = claim.predicate
+        when = claim.when
         for parameter, (position, value) in zip(claim.parameters, binding, strict=True):
             literal = _literal(parameter.type, position, value)
             predicate, when = substituted((predicate, when), parameter.name, literal)

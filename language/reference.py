@@ -47,7 +47,8 @@ class ReferenceSemantics:
     """
 
     def __init__(self, evaluator: IREvaluator, machine: Callable[[], SpecMachine]) -> None:
-        self._evaluator, self._make = evaluator, machine
+        self._evaluator = evaluator
+        self._make = machine
         variables = evaluator.spec.variables
         self._places = [StoreTarget(one.type, one.name, evaluator.universe) for one in variables]
         self._snapshots: dict[State, Snapshot] = {}
@@ -112,7 +113,8 @@ class ReferenceSemantics:
 
     def _restored(self, model: Snapshot, state: State) -> Snapshot | None:
         assert self.machine is not None
-        objects, program = self.machine.objects, self.machine.program
+        objects = self.machine.objects
+        program = self.machine.program
         with contextlib.suppress(OutOfCapacity, Trapped, TypeError), self.machine.entered():
             live, _ = objects.live(model)
             for place, value in zip(self._places, self.checked(state), strict=True):
@@ -182,7 +184,9 @@ class ReferenceSemantics:
     ) -> list[Transition]:
         """The evaluator's ends of one call of an action, held against CPython's."""
         assert self.machine is not None
-        ends, traps, others = self._note(own), _traps(own), _traps(theirs)
+        ends = self._note(own)
+        traps = _traps(own)
+        others = _traps(theirs)
         agree = ends == {one.target for one in theirs}
         if not (same_failure(self.machine, traps, others, again) if traps or others else agree):
             label = own[0].label if own else theirs[0].label

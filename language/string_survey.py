@@ -15,7 +15,8 @@ from .ir.nodes import PropertyKind, SpecIR
 from .reference import ReferenceSemantics
 from .values.labels import Trap, Trapped
 
-MOST_STEPS, LONGEST = 2000, 32
+MOST_STEPS = 2000
+LONGEST = 32
 
 
 def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple[set[str], bool]:
@@ -28,7 +29,8 @@ def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple
         return found, False
     invariants = (one for one in spec.properties if one.kind is PropertyKind.ALWAYS)
     claims = [machine.rules.claims[one.name].function for one in invariants]
-    token, steps = surveyed.set(found), 0
+    token = surveyed.set(found)
+    steps = 0
     try:
         with (
             contextlib.suppress(OutOfCapacity, Trapped, DeclarationError, TypeError),
@@ -39,7 +41,8 @@ def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple
             for one in level:
                 reference.checked(reference.values(one))
             while level and all(machine.is_true(claim, [one]) for one in level for claim in claims):
-                expanded, level = filter(machine.allowed, level), []
+                expanded = filter(machine.allowed, level)
+                level = []
                 for end in (step.target for state in expanded for step in machine.steps(state)):
                     steps += 1
                     too_long = any(len(one) > LONGEST for one in found)

@@ -72,7 +72,8 @@ class UndoneChanges(dict[type, type]):
         """An action that fails where another undoes a change, and is disabled elsewhere."""
 
         def tried(live: Any, *arguments: Any) -> None:
-            token, self._found = WATCHED_LOOPS.set(watched := _WatchedLoops()), None
+            token = WATCHED_LOOPS.set(watched := _WatchedLoops())
+            self._found = None
             try:
                 self._announce(live)
                 self._live = live
@@ -90,7 +91,8 @@ class UndoneChanges(dict[type, type]):
 
     def _announce(self, live: Any) -> None:
         for loop in self._loops.values():
-            kept, count = getattr(live, loop.keys), len(loop.process.parameters)
+            kept = getattr(live, loop.keys)
+            count = len(loop.process.parameters)
             for key, elements in kept.items() if count else [((), kept)]:
                 if elements:
                     loop.announce(live, *([key] if count == 1 else key))
@@ -111,7 +113,8 @@ class UndoneChanges(dict[type, type]):
 
     def _running(self) -> dict[tuple[str, Any], tuple[list[Any], list[Any]]]:
         """The elements that each running loop has noted, and those that it has now."""
-        live, self._live = self._live, None
+        live = self._live
+        self._live = None
         found: dict[tuple[str, Any], tuple[list[Any], list[Any]]] = {}
         for (keys, instance), elements in () if live is None else WATCHED_LOOPS.get().items():
             noted = getattr(live, keys)

@@ -10,7 +10,8 @@ from quorate.checkers.code.histories.isolation.anomalies import AnomalyCycle
 from quorate.checkers.code.histories.isolation.result import IsolationResult
 from quorate.support.escaping import plain
 
-_NODE, _MARGIN = 19, 62
+_NODE = 19
+_MARGIN = 62
 _BEND = 0.55
 """The distance from a transaction to the end of an arrow, as an angle on the smallest ring."""
 _SMALLEST = 50
@@ -50,7 +51,9 @@ def _sections(found: IsolationResult) -> Iterator[str]:
 def _ring(cycle: AnomalyCycle) -> Iterator[str]:
     size = len(cycle.edges)
     radius = max(_SMALLEST, 16 * size)
-    half, turn, gap = radius + _MARGIN, math.tau / size, _BEND * _SMALLEST / radius
+    half = radius + _MARGIN
+    turn = math.tau / size
+    gap = _BEND * _SMALLEST / radius
 
     def point(angle: float, distance: float = radius) -> tuple[int, int]:
         return round(-distance * math.cos(angle)), round(-distance * math.sin(angle))
@@ -58,7 +61,8 @@ def _ring(cycle: AnomalyCycle) -> Iterator[str]:
     box = f"{-half} {-half + 25} {2 * half} {2 * half - 50}"
     yield f'<svg viewBox="{box}" width="{2 * half}" role="img" aria-label="The cycle">{_ARROWHEAD}'
     for at, edge in enumerate(cycle.edges):
-        (x, y), (left, top) = point(at * turn), point((at + 0.5) * turn, radius + 8)
+        x, y = point(at * turn)
+        left, top = point((at + 0.5) * turn, radius + 8)
         start, end = (
             " ".join(map(str, point(a))) for a in (at * turn + gap, (at + 1) * turn - gap)
         )

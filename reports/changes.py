@@ -65,7 +65,8 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
     for fault in protocol.faults:
         yield "Assumption", f"the fault {fault.kind}", ", ".join(fault.actions), "assumptions"
     for case in protocol.cases:
-        judged, name = case.judged, case.judged.instance
+        judged = case.judged
+        name = case.judged.instance
         if not case.is_proof:
             word = judged.verdict.value if judged.verdict else "error"
             yield "Verdict", f"instance {name}", word, name

@@ -11,9 +11,12 @@ from markupsafe import Markup, escape
 from quorate.support.plurals import counted
 
 WIDTH = 430
-_HEIGHT, _BASE, _TOP = 150, 130, 16
+_HEIGHT = 150
+_BASE = 130
+_TOP = 16
 _CURVE = 220
-_ROW, _BAR = 22, 14
+_ROW = 22
+_BAR = 14
 _NAMES = 170
 """Room for the names of instances."""
 
@@ -54,7 +57,8 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> SvgChart:
     ordered = sorted(sizes, key=lambda one: one[1])
     longest = math.log10(max(10, ordered[-1][1]))
     longest_bar = WIDTH - _NAMES - 70
-    drawn, bars = [], []
+    drawn = []
+    bars = []
     for number, (name, count) in enumerate(ordered):
         top = number * _ROW
         length = max(2.0, longest_bar * math.log10(max(count, 1)) / longest)
@@ -62,7 +66,8 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> SvgChart:
         bars.append(f"M{_NAMES} {top + 1}h{length:.1f}v{_BAR}h{-length:.1f}z")
         drawn.append(_text(_NAMES - 8, top + _BAR - 2, shown, "end"))
         drawn.append(_text(_NAMES + length + 6, top + _BAR - 2, f"{count:,}"))
-    first, last = ordered[0], ordered[-1]
+    first = ordered[0]
+    last = ordered[-1]
     text = (
         f"Distinct states of {counted(len(ordered), 'instance')} without flaws, from {first[1]:,} "
         f"({first[0]}) to {last[1]:,} ({last[0]}); the scale is logarithmic."
@@ -81,7 +86,10 @@ def curve(
     A point has a name, a text and the two ends of its height; a tick has a text and a height.
     """
     left = 14 + 7 * max(len(name) for name, _ in ticks)
-    step, base, drawn, line = (WIDTH - left) / len(points), _CURVE - 38, [], []
+    step = (WIDTH - left) / len(points)
+    base = _CURVE - 38
+    drawn = []
+    line = []
     for name, height in ticks:
         y = base - (base - 8) * height
         drawn.append(f'<line class="axis" x1="{left}" x2="{WIDTH}" y1="{y:.1f}" y2="{y:.1f}"/>')

@@ -65,7 +65,8 @@ def frame() -> tuple[str, str]:
 
 def run_part(navigator: StateNavigator, trace: Trace, glossary: SpecGlossary) -> str:
     """The steps of a path, as the stepper reads them."""
-    instance, semantics = navigator.instance, navigator.semantics
+    instance = navigator.instance
+    semantics = navigator.semantics
     shown = counterexample(trace, semantics, navigator.ir, instance.universe, {}, instance=instance)
     return template("walk.html").render(shown=shown, usual="", glossary=glossary)
 
@@ -108,7 +109,8 @@ def _moves(
     glossary: SpecGlossary,
     link: Callable[[NamedPath], str],
 ) -> list[NextStepChoice]:
-    at, found = len(path.steps), []
+    at = len(path.steps)
+    found = []
     already = navigator.violated([trace.states[at]])
     for name, step in list(navigator.moves(trace.states[at]).items())[:MOST_MOVES]:
         meaning = glossary.steps.get(step.label.action, "")

@@ -14,7 +14,9 @@ from quorate.language.values.core import State
 WIDTH = 720
 NEAR = 36
 """States after the current one, at most, in the picture of a graph that is not drawn whole."""
-_RADIUS, _ROW, _LINE = 7, 26, 12
+_RADIUS = 7
+_ROW = 26
+_LINE = 12
 _LINES = 3  # of a label
 _LETTER = 6.7  # pixels of a label
 _BEFORE = 2  # steps of the path
@@ -100,7 +102,8 @@ def _around(
 def _lines(
     navigator: StateNavigator, places: Mapping[State, tuple[int, int]], states: Sequence[State]
 ) -> tuple[tuple[str, str, str], ...]:
-    walked, names = set(pairwise(states)), dict[tuple[State, State], list[str]]()
+    walked = set(pairwise(states))
+    names = dict[tuple[State, State], list[str]]()
     for state in places:
         for name, step in navigator.moves(state).items():
             if isinstance(step.target, tuple) and step.target in places and step.target != state:
@@ -117,7 +120,8 @@ def _lines(
 
 def _outline(x1: int, y1: int, x2: int, y2: int) -> str:
     """A line that ends at the rim of a state. One that does not lead to the right is bent."""
-    length, bend = math.hypot(x2 - x1, y2 - y1), 0 if x2 > x1 else 28
+    length = math.hypot(x2 - x1, y2 - y1)
+    bend = 0 if x2 > x1 else 28
     x = (x1 + x2) / 2 + bend * (y2 - y1) / length
     y = (y1 + y2) / 2 - bend * (x2 - x1) / length
     short = (_RADIUS + 1) / math.hypot(x2 - x, y2 - y)

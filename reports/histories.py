@@ -27,8 +27,10 @@ _OUTCOMES = ("ok", "fail", "info", "open")
 
 def drawing(found: HistoryResult) -> dict[str, Any]:
     """The data of one history for `render`."""
-    history, conflict = found.history, set(found.conflict)
-    every, notes = history.operations, list(found.summary())
+    history = found.history
+    conflict = set(found.conflict)
+    every = history.operations
+    notes = list(found.summary())
     if len(every) > MOST_OPERATIONS:
         reached = sum(one.call <= (found.wrong or found.right or 0) for one in every)
         start = max(0, min(reached + 1000, len(every)) - MOST_OPERATIONS)
@@ -36,7 +38,9 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
         every = [one for one in every if one in near]
         notes.append(f"{len(every):,} of the operations are drawn")
     anomalies = anomalies_html(found) if isinstance(found, IsolationResult) else ""
-    lanes, lines, short = _lanes(every), history.lines, OperationLabels()
+    lanes = _lanes(every)
+    lines = history.lines
+    short = OperationLabels()
 
     def label(one: Operation) -> str:
         return found.labels(one) if one in conflict else short(one) if one.f == "txn" else str(one)

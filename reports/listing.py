@@ -11,10 +11,13 @@ from quorate.checkers.specs.line_coverage import LineCoverage
 from quorate.language.base.diagnostics import read_source
 from quorate.support.files import lines_of
 
-RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
-"""Line marks: executed; never executed; a branch that is not counted separately; used only by
-properties; part of a disabled option or flaw.
-"""
+# Line marks: executed; never executed; a branch that is not counted separately; used only by
+# properties; part of a disabled option or flaw.
+RAN = "ran"
+NEVER = "never"
+EITHER = "either"
+JUDGED = "judged"
+OFF = "off"
 
 
 @dataclass(frozen=True)
@@ -46,7 +49,8 @@ class CoverageListing:
     @property
     def share(self) -> int | None:
         """Per cent of the lines that can run in a step and did, rounded down; None of no lines."""
-        ran, never = self.count(RAN), self.count(NEVER)
+        ran = self.count(RAN)
+        never = self.count(NEVER)
         return 100 * ran // (ran + never) if ran + never else None
 
 

@@ -103,7 +103,8 @@ def title_of(found: MarkovResult, name: str) -> tuple[str, _Format]:
 
 def rows_of(found: MarkovResult) -> list[tuple[str, str]]:
     """A title and a text for each figure."""
-    figures, rows = dict(found.figures), list[tuple[str, str]]()
+    figures = dict(found.figures)
+    rows = list[tuple[str, str]]()
     if "downtime_per_year" in figures:
         del figures["downtime_per_year"]
         shares = figures.pop("unavailability"), figures.pop("share")
@@ -156,7 +157,8 @@ def aligned(rows: Sequence[tuple[str, str]]) -> list[str]:
 
 def _decades(least: float, most: float) -> list[float]:
     """At most seven powers of ten, evenly apart, around a range."""
-    first, last = math.floor(math.log10(least)), math.ceil(math.log10(most))
+    first = math.floor(math.log10(least))
+    last = math.ceil(math.log10(most))
     step = math.ceil((last - first) / 6)
     return [10.0**power for power in range(first, last + step, step)]
 
@@ -254,7 +256,8 @@ class MarkovReport:
             return "", [], []
         title, shown = title_of(first, name)
         known = [(p.value, p.found.figures[name]) for p in self.points if name in p.found.figures]
-        least, most = min(one.low for _, one in known), max(one.high for _, one in known)
+        least = min(one.low for _, one in known)
+        most = max(one.high for _, one in known)
         logarithmic = least > 0 and 30 * least < most < math.inf
         ticks = _decades(least, most) if logarithmic else _round_steps(most)
 

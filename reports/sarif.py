@@ -73,7 +73,8 @@ def _rule_name(finding: ReportedFinding) -> str:
 
 def _rule(finding: ReportedFinding) -> Json:
     """A rule, with the texts that GitHub shows above a finding and beside it."""
-    model, about = finding.judged.model, finding.about
+    model = finding.judged.model
+    about = finding.about
     texts = {claim.name: claim.text for claim in finding.judged.claims if claim.text}
     text = texts.get(about, "The instance is as its manifest expects.")
     if finding.judged.implementation:
@@ -177,7 +178,8 @@ def _flows(finding: ReportedFinding, trace: Trace) -> Iterator[Json]:
 
 def _step(finding: ReportedFinding, trace: Trace, number: int, text: str) -> Iterator[Json]:
     """A step of the spec, with what it changes; below it, the code that takes it."""
-    before, after = trace.shown(number - 1), trace.shown(number)
+    before = trace.shown(number - 1)
+    after = trace.shown(number)
     changes = {n: {"text": show(v)} for n, v in after.items() if v != before[n]}
     place = finding.judged.actions.get(trace.labels[number - 1].action)
     essential = number == len(trace) - 1 or trace.repeats(number)

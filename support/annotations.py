@@ -44,7 +44,8 @@ def type_parameters(thing: Any, owner: type | None = None) -> dict[str, Any]:
 
     `owner` is the class in which it stands, for one that its qualified name does not lead to.
     """
-    around, scope = [], getattr(thing, "__globals__", {})
+    around = []
+    scope = getattr(thing, "__globals__", {})
     for name in getattr(thing, "__qualname__", "").split(".")[:-1]:
         around.append(found := scope.get(name))
         scope = getattr(found, "__dict__", {})
@@ -65,7 +66,8 @@ def is_alias(value: object) -> bool:
 
 def without_aliases(hint: Any, within: tuple[Any, ...] = ()) -> Any:
     """A type with each alias replaced by what it stands for. One stays where it contains itself."""
-    origin, written = typing.get_origin(hint) or hint, typing.get_args(hint)
+    origin = typing.get_origin(hint) or hint
+    written = typing.get_args(hint)
     arguments = tuple(without_aliases(one, within) for one in written)
     if is_alias(origin) and origin not in within:
         return without_aliases(_applied(origin, arguments), (*within, origin))

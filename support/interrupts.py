@@ -41,7 +41,8 @@ def deferring_interrupts() -> Iterator[None]:
         yield
         return
     usual = [n for n in _SIGNALS if signal.getsignal(n) is signal.default_int_handler]
-    _state.held, _state.came = True, False
+    _state.held = True
+    _state.came = False
     try:
         for number in usual:
             signal.signal(number, _note)

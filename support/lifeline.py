@@ -51,7 +51,8 @@ of_process = functools.cache(pair)
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
     """Fork a child that runs `work` and dies with this process."""
-    context, watched = multiprocessing.get_context("fork"), of_process()[0]
+    context = multiprocessing.get_context("fork")
+    watched = of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
     with _forking_ourselves():
         process.start()

@@ -54,14 +54,16 @@ class LimitReached(Exception):
     ) -> None:
         """`done` counts the events or states that were dealt with."""
         super().__init__(reason)
-        self.limit, self.done = limit, done
+        self.limit = limit
+        self.done = done
 
 
 class Deadline:
     """A limit of `seconds`, of which some may be `spent` already. None is no limit."""
 
     def __init__(self, seconds: float | None = None, spent: float = 0.0) -> None:
-        self.seconds, self._began = seconds, time.monotonic() - spent
+        self.seconds = seconds
+        self._began = time.monotonic() - spent
         self._end = self._began + (math.inf if seconds is None else seconds)
 
     @property

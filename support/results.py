@@ -36,7 +36,8 @@ class VerdictEnum(Enum):
 
     def __new__(cls, word: str, status: Status = Status.HOLDS) -> Self:
         member = object.__new__(cls)
-        member._value_, member.status = word, status
+        member._value_ = word
+        member.status = status
         return member
 
 
@@ -45,7 +46,8 @@ class StrVerdictEnum(str, VerdictEnum):
 
     def __new__(cls, word: str, status: Status = Status.HOLDS) -> Self:
         member = str.__new__(cls, word)
-        member._value_, member.status = word, status
+        member._value_ = word
+        member.status = status
         return member
 
     def __str__(self) -> str:

@@ -18,7 +18,8 @@ def shrink(
     """
     size = max(1, len(run) // 2)
     while run:
-        at, before = 0, len(run)
+        at = 0
+        before = len(run)
         while at < len(run):
             shorter = tried(run[:at] + run[at + size :])
             if shorter is not None and len(shorter) < len(run):

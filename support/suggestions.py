@@ -31,7 +31,9 @@ def unknown(
 
     With `only_close`, it ends after the close matches.
     """
-    names, given, what = list(allowed), brief(given), what.rstrip(":")
+    names = list(allowed)
+    given = brief(given)
+    what = what.rstrip(":")
     close = difflib.get_close_matches(given, names, n=3)
     ordered = close + [name for name in names if name not in close]
     kind, *owner = re.split("(?= of | in )", what, maxsplit=1)
@@ -53,7 +55,8 @@ def has_it(owners: Sequence[str]) -> str:
     """A hint that names the models which have the requested name; empty if none does."""
     if not owners:
         return ""
-    named, more = list(owners[:_NAMED]), len(owners) - _NAMED
+    named = list(owners[:_NAMED])
+    more = len(owners) - _NAMED
     if more > 0:
         named.append(f"{more} other{'s' if more > 1 else ''}")
     told = named[0] if len(named) == 1 else f"{', '.join(named[:-1])} and {named[-1]}"

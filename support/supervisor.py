@@ -10,7 +10,10 @@ import signal
 import sys
 
 _LINUX = sys.platform == "linux"
-_SET_DEATH_SIGNAL, _SET_DUMPABLE, _SET_SUBREAPER = 1, 4, 36  # of prctl
+# Options of prctl.
+_SET_DEATH_SIGNAL = 1
+_SET_DUMPABLE = 4
+_SET_SUBREAPER = 36
 _ENDINGS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGALRM)
 _REMOVALS = 100
 

@@ -195,7 +195,10 @@ def _lines(text: str) -> dict[Keys, int]:
     found: dict[Keys, int] = {}
     last_row: dict[Keys, int] = {}
     table: Keys = ()
-    text, line, depth, keys = f"\n{text}", 0, 0, table
+    text = f"\n{text}"
+    line = 0
+    depth = 0
+    keys = table
     for token in _TOKEN.finditer(text):
         line += token[0].count("\n")
         depth += (token[0] in "[{") - (token[0] in "]}")

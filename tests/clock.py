@@ -7,7 +7,8 @@ class ManualClock:
     """Stands still, except that each reading takes `tick` seconds. Forked workers share it."""
 
     def __init__(self) -> None:
-        self._now, self.tick = multiprocessing.RawValue("d"), 0.0
+        self._now = multiprocessing.RawValue("d")
+        self.tick = 0.0
 
     def advance(self, seconds: float) -> None:
         self._now.value += seconds

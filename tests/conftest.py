@@ -81,7 +81,8 @@ def garbage_of_one_file(request):
 @pytest.fixture(autouse=True, scope="session")
 def manifests_of_the_checkout():
     """Each search for a model by name reads all manifests of the project. Ours stay the same."""
-    root, read = Path(__file__).resolve().parents[1], registry.project_of
+    root = Path(__file__).resolve().parents[1]
+    read = registry.project_of
     ours = functools.cache(read)
 
     def project_of(folder):

@@ -59,7 +59,8 @@ def _before_fork():
             frame = sys._current_frames().get(thread.ident)
             # Nobody can end a thread that is left in a call of the code under test.
             if frame and not any(_is_under_test(one) for one, _ in traceback.walk_stack(frame)):
-                fork, other = traceback.format_stack(limit=12), traceback.format_stack(frame)
+                fork = traceback.format_stack(limit=12)
+                other = traceback.format_stack(frame)
                 _log.write("".join(["A fork:\n", *fork, "beside a thread:\n", *other]).encode())
 
 

@@ -12,7 +12,8 @@ from types import ModuleType
 @contextmanager
 def forgetting(folder: Path) -> Iterator[None]:
     """Restore the search path afterwards, and forget the modules imported from a folder."""
-    path, known = list(sys.path), dict(sys.modules)
+    path = list(sys.path)
+    known = dict(sys.modules)
     yield
     sys.path[:] = path
     if sys.modules == known:

@@ -89,7 +89,8 @@ class Judge:
     """Judges one claim. `ending` has the states and steps that its runs may repeat for ever."""
 
     def __init__(self, runs: Runs, claim: Property) -> None:
-        self.runs, self.claim = runs, claim
+        self.runs = runs
+        self.claim = claim
         self.fairness = [one for one in runs.instance.ir.fairness if one.name in claim.fairness]
         self.enabled = [
             self.duties(cut + leaving)
@@ -132,8 +133,10 @@ class Judge:
 
     def answer(self) -> Answer:
         """The verdict for all values of the claim's parameters."""
-        runs, kind = self.runs, self.claim.kind
-        everything, cuts = set(runs.graph), self._cuts()
+        runs = self.runs
+        kind = self.claim.kind
+        everything = set(runs.graph)
+        cuts = self._cuts()
         hidden = False
         universe = runs.instance.universe
         cases = list(product(*(values_of(one.type, universe) for one in self.claim.parameters)))

@@ -104,7 +104,8 @@ def successors(spec):
         ):
             scripts = [[]]
             for script in scripts:
-                after, SCRIPT[:] = copy.deepcopy(spec), script
+                after = copy.deepcopy(spec)
+                SCRIPT[:] = script
                 try:
                     function(after, *given)
                     yield after

@@ -175,4 +175,5 @@ def _check_step(
 def _trapped(found: Found, trap: Trap, length: int) -> None:
     found.complete = False
     if found.trap is None:
-        found.trap, found.trap_length = trap, length
+        found.trap = trap
+        found.trap_length = length

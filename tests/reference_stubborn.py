@@ -18,7 +18,10 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Trap, Trapped
 
-CUT, TRAP, VALUELESS, DEADLOCK = "(cut)", "(trap)", "(valueless)", "(deadlock)"
+CUT = "(cut)"
+TRAP = "(trap)"
+VALUELESS = "(valueless)"
+DEADLOCK = "(deadlock)"
 
 
 class Twin:
@@ -27,7 +30,8 @@ class Twin:
     def __init__(self, instance, deadlock=False):
         kept = tuple(item for item in instance.ir.properties if item.kind in PRESERVED)
         self.ir = replace(instance.ir, properties=kept, refinements=())
-        self.universe, self.deadlock = instance.universe, deadlock
+        self.universe = instance.universe
+        self.deadlock = deadlock
         self.evaluator = IREvaluator(self.ir, self.universe)
         self.unbounded = IREvaluator(without_bounds(self.ir), self.universe)
         initial = [s for s in self.evaluator.initial_states() if not isinstance(s, Trap)]
@@ -39,10 +43,12 @@ class Twin:
             for values in product(*(values_of(key.type, self.universe) for key in keys))
         ]
         self.transitions = {one: number for number, one in enumerate(transitions)}
-        self.states, self.numbers = [], {}
+        self.states = []
+        self.numbers = {}
         self.initial = set(map(self._number, initial))
         self.witnesses = frozenset(self.rules.witnesses)
-        self.steps, self.goals = functools.cache(self._steps), functools.cache(self._goals)
+        self.steps = functools.cache(self._steps)
+        self.goals = functools.cache(self._goals)
         self.inputs = functools.cache(self._inputs)
 
     def _number(self, state):
@@ -109,7 +115,10 @@ class Twin:
 
         Like the explorer it ends with the first violation. None if there are over `most` states.
         """
-        level, seen, found, depth = self.initial, set(), {}, 0
+        level = self.initial
+        seen = set()
+        found = {}
+        depth = 0
         while level:
             seen |= level
             depth += 1
@@ -145,7 +154,8 @@ class Twin:
         first = {
             n: self._after({state}, n) for n, _ in self.steps(state) if POSTPONED + n not in on
         }
-        envelope, seen = [(state, first)], {state}
+        envelope = [(state, first)]
+        seen = {state}
         for before, ends in envelope:
             for number, after in self.steps(before):
                 if POSTPONED + number not in on:

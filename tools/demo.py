@@ -51,7 +51,8 @@ def demo(folder: Path) -> Status:
 def _holds(model: Model, folder: Path) -> bool:
     """Check a model and print one line. Return True if the result is as expected."""
     report = _checked(model, None, folder)
-    result, instance = report.result, report.settings.entry
+    result = report.result
+    instance = report.settings.entry
     unexpected = unmet_expectations(instance, result) if instance else []
     name = instance.name if instance else ""
     figures = f"{result.distinct_states or 0:>7,} states {result.seconds:6.2f} s"

@@ -151,9 +151,11 @@ def _members(owner: type, node: ast.ClassDef) -> Iterator[tuple[str, str]]:
     for member, text in _documented(node.body):
         if isinstance(member, ast.FunctionDef):
             marks = "".join(f"@{ast.unparse(one)} " for one in member.decorator_list)
-            name, shown = member.name, marks + _signature(member)
+            name = member.name
+            shown = marks + _signature(member)
         else:
-            name, shown = _target(member), ast.unparse(member)
+            name = _target(member)
+            shown = ast.unparse(member)
             shown = re.sub(r" = (_\w+|(dataclasses\.)?field\(.*\))$", " = ...", shown)
             text = text or _comment(lines, member)
         if name == "__init__" or not name.startswith("_"):

@@ -257,7 +257,8 @@ def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Itera
     """The elements of two long sequences that lie between their common start and end."""
     start = _common(left, right)
     end = _common(left[start:][::-1], right[start:][::-1])
-    ours, theirs = left[start : len(left) - end], right[start : len(right) - end]
+    ours = left[start : len(left) - end]
+    theirs = right[start : len(right) - end]
     if not (start or end):
         yield FieldDiff(field, *_apart([left], [right]))
         return
@@ -291,7 +292,8 @@ def _bags(left: Mapping[Value, int], right: Named, field: str) -> Iterator[Field
 
 def _apart(left: list[Value], right: list[Value]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Two lists of values as text; by their Python form where they would look the same."""
-    ours, theirs = tuple(map(show, left)), tuple(map(show, right))
+    ours = tuple(map(show, left))
+    theirs = tuple(map(show, right))
     if set(ours) & set(theirs):
         return tuple(map(repr, left)), tuple(map(repr, right))
     return ours, theirs

@@ -21,8 +21,10 @@ def two_phase_commit(rms: int) -> str:
         ("tm == 0", "tm = 2; aborts = 1"),
     ]
     for number in range(rms):
-        bit, at = 1 << number, 2 * number
-        state, others = f"((rm >> {at}) & 3)", ~(3 << at) & 0x7FFFFFFF
+        bit = 1 << number
+        at = 2 * number
+        state = f"((rm >> {at}) & 3)"
+        others = ~(3 << at) & 0x7FFFFFFF
         steps += [
             (f"tm == 0 && (sent & {bit}) && !(prepared & {bit})", f"prepared = prepared | {bit}"),
             (f"{state} == 0", f"rm = rm | {1 << at}; sent = sent | {bit}"),

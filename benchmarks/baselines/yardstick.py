@@ -78,7 +78,9 @@ def _insert(table, buckets, hashes, fill, arena, count):  # type: ignore[no-unty
 def _kernel(n: int) -> Any:
     """The search for `n` resource managers, as a C function of addresses."""
     every = (1 << n) - 1
-    tm, commit, abort = 4 * n, 4 * n + 2, 4 * n + 3
+    tm = 4 * n
+    commit = 4 * n + 2
+    abort = 4 * n + 3
     committed = (1 << tm) | (1 << commit)
     aborted = (2 << tm) | (1 << abort)
 

@@ -24,7 +24,8 @@ from quorate.support.memory import without_collector
 from quorate.support.system import peak_memory
 from quorate.tests.checkers.code.histories import generated
 
-_PUTS, _APPENDS = ("get", "put"), ("get", "put", "append")
+_PUTS = ("get", "put")
+_APPENDS = ("get", "put", "append")
 CASES: dict[str, tuple[str, int, int, dict[str, Any]]] = {
     "puts-10k-10-keys": ("key-value", 10_000, 10, {"keys": 10, "operations": _PUTS}),
     "appends-10k-10-keys": ("key-value", 10_000, 10, {"keys": 10, "operations": _APPENDS}),
@@ -63,7 +64,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
             if not path.exists():  # in another process, whose memory does not count
                 lifeline.start(_write, name, path).join()
             with without_collector():
-                begin, history = time.process_time(), History(name)
+                begin = time.process_time()
+                history = History(name)
                 read_history(path, history, HistoryBudget())
                 middle = time.process_time()
                 found = check_history(history, CASES[name][0], time_limit=60)

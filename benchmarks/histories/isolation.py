@@ -49,7 +49,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Measure and print."""
     parser = argparse.ArgumentParser(description="Isolation of generated transactions")
     parser.add_argument("--transactions", type=int, default=100_000)
-    size, wrong = parser.parse_args(arguments).transactions, 0
+    size = parser.parse_args(arguments).transactions
+    wrong = 0
     print(f"{'database':<20} {'values':<10} {'form':<6} {'seconds':>7} {'growth':>7}")
     with tempfile.TemporaryDirectory() as scratch:
         for level, values, form in CASES:

@@ -49,7 +49,8 @@ class FlawGroup:
 def known_flaws() -> list[FlawGroup]:
     """The groups of `flaws.toml`, with the settings that all share."""
     top = toml.read(Path(__file__).with_name("flaws.toml")).table()
-    shared, faults = top.take("set", list[str]), top.take("faults", str)
+    shared = top.take("set", list[str])
+    faults = top.take("faults", str)
     groups = [
         one.decoded(FlawGroup) for key in ("setups", "cannot_show") for one in top[key].rows()
     ]
@@ -182,7 +183,8 @@ def main() -> int:
                     ("cannot show", group.why) if group.why else runs.outcome(group, flaws)
                 )
             except UsageError as error:  # such as a database that is not installed
-                word, detail = "not tried", str(error).partition("\n")[0]
+                word = "not tried"
+                detail = str(error).partition("\n")[0]
             targets[group.target][word] += 1
             print(f"{name:<54} {word:<11} {detail}".rstrip(), flush=True)
     if not (every := sum(targets.values(), Counter[str]())):

@@ -42,7 +42,9 @@ _QOS = MeasureEntry("qos1", reach="not minimum", by="2000 h")
 _WAITING = MeasureEntry("s1", share="first_waits")
 _THROUGHPUT = MeasureEntry("throughput", per="second")
 
-_CLUSTER, _POLLING, _KANBAN = WorkstationCluster, PollingServer, KanbanSystem
+_CLUSTER = WorkstationCluster
+_POLLING = PollingServer
+_KANBAN = KanbanSystem
 SMALL = (
     PublishedResult(_CLUSTER, "size=4", _PREMIUM, "share", 0.9999212408513793, 1e-15, 820),
     PublishedResult(_CLUSTER, "size=2", _QOS, "reach_probability", 0.001158395575, 1e-12, 276),

@@ -111,7 +111,8 @@ class PollingServer(Spec):
     def serve(self) -> None:
         """The server finishes a job, and moves on."""
         require(self.serving)
-        self.full[self.at], self.serving = False, False
+        self.full[self.at] = False
+        self.serving = False
         self.at = (self.at + 1) % self.stations
 
     def first_waits(self) -> bool:

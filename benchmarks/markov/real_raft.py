@@ -39,7 +39,8 @@ NAMES = ("share", "outages a minute", "mean outage, s", "median, s", "90th perce
 
 def predicted(start_up: float) -> list[float]:
     """The figures of `raft-forever`, if a process is started after 1 s and then takes so long."""
-    model, asked = find("raft-forever"), MeasureEntry("", share="available", recovery="available")
+    model = find("raft-forever")
+    asked = MeasureEntry("", share="available", recovery="available")
     with tempfile.TemporaryDirectory() as folder:
         rates = Path(folder, "rates.toml")
         rates.write_text(RATES.format(restart=1 + start_up))
@@ -53,7 +54,8 @@ def observed(stress: dict[str, Any]) -> list[float]:
     """The same figures, from the gaps between the answers that the clients got."""
     answers = sorted(answer for _, answer in stress["successes"] if answer <= stress["end"])
     gaps = [later - one for one, later in itertools.pairwise(answers) if later - one > GAP]
-    length, tenths = stress["end"] - stress["start"], statistics.quantiles(gaps, n=10)
+    length = stress["end"] - stress["start"]
+    tenths = statistics.quantiles(gaps, n=10)
     mean = statistics.mean(gaps)
     return [1 - sum(gaps) / length, 60 * len(gaps) / length, mean, tenths[4], tenths[8]]
 

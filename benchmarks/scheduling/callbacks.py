@@ -18,7 +18,9 @@ from quorate.harness.event_loop.intercepting import intercepting
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
 
-CLIENTS, ROUNDS, RUNS = 4, 100, 20
+CLIENTS = 4
+ROUNDS = 100
+RUNS = 20
 
 
 async def locks() -> None:

@@ -44,11 +44,13 @@ def describe(result: dict[str, Any]) -> str:
 def main(arguments: list[str]) -> int:
     """Print a row for each program, and the score."""
     named = list(takewhile((*THREADS, *FILES).__contains__, arguments))
-    names, options = named or [*THREADS, *FILES], arguments[len(named) :]
+    names = named or [*THREADS, *FILES]
+    options = arguments[len(named) :]
     print("| program | racy | repaired |\n| --- | --- | --- |")
     told_apart = 0
     for name in names:
-        racy, repaired = search(name, "racy", options), search(name, "repaired", options)
+        racy = search(name, "racy", options)
+        repaired = search(name, "repaired", options)
         told_apart += (racy["verdict"], repaired["verdict"]) == ("failed", "nothing found")
         print(f"| `{name}` | {describe(racy)} | {describe(repaired)} |", flush=True)
     print(f"\n{told_apart} of {len(names)} pairs are told apart")

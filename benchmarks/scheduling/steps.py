@@ -34,7 +34,8 @@ ROUNDS = 5
 
 async def plainly(tester: TransitionTester, walks: list[list[int]]) -> None:
     """Take the steps of walks with nothing between the adapter and asyncio."""
-    spec, moves = tester.spec, tester.moves
+    spec = tester.spec
+    moves = tester.moves
     for walk in walks:
         session: Any = tester.adapter.start(tester.parameters, ())
         await session.begin(before := spec.at(moves.source[walk[0]]))
@@ -63,7 +64,9 @@ def measured(model: Model, entry: str) -> tuple[float, float]:
     with strict_awaiting(adapter):
         ours = timed(lambda: tester.drive(NO_DEADLINE))
     assert tester.done.covered.all(), "the code conforms"
-    moves, every, sleep = tester.moves, tester.done.covered, asyncio.sleep
+    moves = tester.moves
+    every = tester.done.covered
+    sleep = asyncio.sleep
     walks = list(plan_walks(ShortestPathTree.of(moves, every, moves.initial), every))
     with mock.patch.object(asyncio, "sleep", lambda _: sleep(0)):  # noqa: PT008 - no mock is as quick
         plain = timed(lambda: asyncio.run(plainly(tester, walks)))

@@ -22,7 +22,8 @@ from quorate.cli.marker.kinds import FINDING, is_async
 Outcomes = dict[str, list[str]]
 """By test, the phase and the outcome of each report."""
 
-_FILE, _MARKED = "QUORATE_SUITE_OUTCOMES", "QUORATE_SUITE_MARKED"
+_FILE = "QUORATE_SUITE_OUTCOMES"
+_MARKED = "QUORATE_SUITE_MARKED"
 _REFUSED = "refused: "
 _outcomes: Outcomes = defaultdict(list)
 
@@ -61,7 +62,8 @@ def main(folder: str, *arguments: str) -> int:
     plain, marked = (outcomes(folder, [*arguments], marked=one) for one in (False, True))
     equal = refused = differing = 0
     for test in dict.fromkeys((*plain, *marked)):
-        without, under = plain.get(test, []), marked.get(test, [])
+        without = plain.get(test, [])
+        under = marked.get(test, [])
         if without == under:
             equal += 1
         elif reasons := [one for one in under if one.startswith(_REFUSED)]:

@@ -29,8 +29,11 @@ class Shop:
     """One copy, and the locks around it. Only if it `is_right` is there one around a whole sale."""
 
     def __init__(self, is_right: bool) -> None:
-        self.left, self.sold, self.is_right = 1, list[int](), is_right
-        self.lock, self.other = threading.Lock(), threading.Lock()
+        self.left = 1
+        self.sold = list[int]()
+        self.is_right = is_right
+        self.lock = threading.Lock()
+        self.other = threading.Lock()
         self.sale: AbstractContextManager[Any] = threading.Lock() if is_right else nullcontext()
         self.copies = queue.Queue[int]()
         self.copies.put(1)

@@ -61,7 +61,8 @@ class WriteBenchmarkTotals:
 def quorate(*, tls: bool) -> Iterator[BenchmarkedCluster]:
     """Three nodes of the Raft store."""
     with TemporaryDirectory() as name:
-        folder, context = Path(name), None
+        folder = Path(name)
+        context = None
         cluster = LocalCluster("raft", dict.fromkeys(["n1", "n2", "n3"]), folder)
         if tls:
             nodes.certify(folder, ["n1", "n2", "n3", "client"])
@@ -131,7 +132,9 @@ async def turn(
     async with AsyncExitStack() as stack:
         writes = [await system.connect(stack) for _ in range(clients)]
         await asyncio.gather(*(write(1) for write in writes))
-        began, used, own = time.perf_counter(), system.processor_seconds(), time.process_time()
+        began = time.perf_counter()
+        used = system.processor_seconds()
+        own = time.process_time()
         await asyncio.gather(*(client(write, began + seconds) for write in writes))
         tally.processor += system.processor_seconds() - used
         tally.load += time.process_time() - own

@@ -65,7 +65,8 @@ class CampaignCounts:
     @classmethod
     def configured(cls) -> CampaignCounts:
         """The defaults, changed by `QUORATE_COUNTS=NAME=N,NAME=N`. Raises UsageError."""
-        known, found = [one.name for one in fields(cls)], {}
+        known = [one.name for one in fields(cls)]
+        found = {}
         for text in filter(None, os.environ.get("QUORATE_COUNTS", "").split(",")):
             name, _, number = text.strip().partition("=")
             if name not in known:

@@ -72,7 +72,8 @@ def _answer(
             return result.omitting(OmissionKind.UNCONFIRMED.of(note))
         return result
 
-    begun, attempts = time.perf_counter(), itertools.count()
+    begun = time.perf_counter()
+    attempts = itertools.count()
     seconds = getattr(options.get("budget"), "time_limit", options.get("time_limit"))
     try:
         return with_capacity(instance, confirmed, seconds)

@@ -80,7 +80,8 @@ class TraceConfirmer:
 
     def extended(self, run: ReferenceRun, wanted: Sequence[Matches]) -> ReferenceRun:
         """A run with one more step for each predicate, to a state that matches it."""
-        states, labels = list(run.states), list(run.labels)
+        states = list(run.states)
+        labels = list(run.labels)
         for matches in wanted:
             label, state = self.step_to(states[-1], matches)
             states.append(state)

@@ -21,7 +21,8 @@ _Sample = Iterable[Mapping[str, object]]
 _Place = tuple[str, ValuePath]
 """A variable and a path into it."""
 
-NONE, VALUES = "NoneType", "{}.values()"
+NONE = "NoneType"
+VALUES = "{}.values()"
 _NUMBER = "<number>"
 _DEEPEST = 8  # parts within parts; plain objects may contain themselves
 _ADMITTED = 3  # different sizes that a proposed limit admits
@@ -151,8 +152,10 @@ class _ValueSurvey:
     def limit(self, place: _Place) -> str:
         """The condition that all sizes at a place are small. It raises in no state."""
         variable, path = place
-        value, names = f"self.{variable}", iter("xyzuvwabc")
-        excuses, clauses = "", ""
+        value = f"self.{variable}"
+        names = iter("xyzuvwabc")
+        excuses = ""
+        clauses = ""
         for at, step in enumerate(path):
             for test, opposite in self._tests((variable, path[:at]), step, value):
                 if clauses:
@@ -162,7 +165,8 @@ class _ValueSurvey:
             value = step.template.replace("{}", value, 1)
             if step.each:
                 name = next(names)
-                value, clauses = name, f"{clauses} for {name} in {value}"
+                clauses = f"{clauses} for {name} in {value}"
+                value = name
         condition = f"all({value} < {_NUMBER}{clauses})" if clauses else f"{value} < {_NUMBER}"
         return f"({excuses}{condition})" if excuses else condition
 

@@ -73,7 +73,8 @@ class _ExploreRequestHandler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         if not self._is_ours():
             return
-        kind, length = self.path[1:], self.headers.get("Content-Length", "0")
+        kind = self.path[1:]
+        length = self.headers.get("Content-Length", "0")
         if kind not in (*KINDS, "version"):
             self.send_error(HTTPStatus.NOT_FOUND)
         elif not (length.isdecimal() and len(length) < 10 and int(length) <= MOST_BYTES):

@@ -55,7 +55,8 @@ class SpecWorker:
             number, stamps = self._loaded
             if changed := changed_files(stamps):
                 self.close()
-                number, stamps = number + 1, {path: file_stamp(path) for path in stamps}
+                number = number + 1
+                stamps = {path: file_stamp(path) for path in stamps}
                 self._loaded = number, stamps
                 drop_bytecode(changed)
             answer, files = self._exchange(question)
@@ -86,7 +87,8 @@ class SpecWorker:
 
     def close(self) -> None:
         """End the process."""
-        running, self._running = self._running, None
+        running = self._running
+        self._running = None
         if running is not None:
             running[0].stop()
             running[1].close()

@@ -21,7 +21,8 @@ _began = 0.0
 def hold() -> None:
     """Start recording interrupts instead of raising them."""
     global _ours, _began
-    _ours, _began = True, time.perf_counter()
+    _ours = True
+    _began = time.perf_counter()
     _handle(lambda number, _: _noted.append(number))
 
 

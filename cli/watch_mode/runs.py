@@ -86,7 +86,9 @@ class _WatchedProcess:
     """
 
     def __init__(self, process: SupervisedProcess, log: Path, stamps: dict[str, Stamp]):
-        self._process, self._log, self._position = process, log, 0
+        self._process = process
+        self._log = log
+        self._position = 0
         self._written: set[str] = set()
         self.stamps = stamps
 

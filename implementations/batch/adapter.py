@@ -69,7 +69,8 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def lineage(self) -> StageGraph:
         """The job that the parameters describe."""
         given: Mapping[str, Any] = self.parameters
-        size, sources = given["partitions"], given["sources"]
+        size = given["partitions"]
+        sources = given["sources"]
         stages = [JobStage(size, deterministic=given["deterministic"])] * sources
         for number in range(sources, given["stages"]):
             parents = tuple(range(sources)) if number == sources else (number - 1,)
@@ -106,7 +107,8 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def state(self) -> Mapping[str, Any]:
         """The master's tables, and the files."""
-        site, master = self.sites[MASTER], self.master()
+        site = self.sites[MASTER]
+        master = self.master()
         return {
             "in_progress": master.in_progress,
             "completed": master.completed,

@@ -107,7 +107,8 @@ class BatchMaster(BaseCore[Send[Run | Commit]]):
         return inputs and task not in self.completed
 
     def _launch(self, event: Assign) -> Send[Run]:
-        task, now = event.task, len(self.lost)
+        task = event.task
+        now = len(self.lost)
         if task not in self.lineage or not self._is_ready(task):
             raise LocalError(f"{task} is unknown, completed, or lacks an input")
         if event.worker in self.lost:

@@ -44,7 +44,9 @@ class JobPlan:
 
     def serve(self, pipe: Connection) -> None:
         """Be a worker until the master goes away. A second thread answers it while a task runs."""
-        core, lock, tasks = BatchExecutor(), Lock(), SimpleQueue[Run]()
+        core = BatchExecutor()
+        lock = Lock()
+        tasks = SimpleQueue[Run]()
 
         def feed(event: object) -> None:
             with lock, suppress(ConnectionError):

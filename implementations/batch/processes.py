@@ -44,7 +44,10 @@ class WorkerPool:
 
         Of the workers that are told to commit, `hang` get SIGSTOP before, and `kill` SIGKILL after.
         """
-        self.plan, self.kill, self.hang, self.log = plan, kill, hang, log or MemoryLog()
+        self.plan = plan
+        self.kill = kill
+        self.hang = hang
+        self.log = log or MemoryLog()
         self.scheduler = BatchScheduler(plan.lineage(), CODEC.load(self.log), patience)
         self.master = self.scheduler.master
         self.workers: dict[str, tuple[BaseProcess, Connection]] = {}
@@ -145,7 +148,8 @@ def _run(given: Namespace) -> Counter[str]:
     """Run or resume a job. Its log stays until it has succeeded."""
     scratch = given.output / "_temporary"
     inputs = [(str(one), one.stat().st_size, one.stat().st_mtime_ns) for one in given.files]
-    job, note = ascii((given.job, given.partitions, inputs)), scratch / "job"
+    job = ascii((given.job, given.partitions, inputs))
+    note = scratch / "job"
     if not given.resume:
         scratch.mkdir(parents=True)
         note.write_text(job)

@@ -139,7 +139,8 @@ class BatchScheduler(contract.BaseCore[object]):
                 sends = self.master.handle(record)
             case _:
                 sends = self.master.handle(contract.Received(record.attempt.worker, record))
-        running, lost = self.master.in_progress, self.master.lost
+        running = self.master.in_progress
+        lost = self.master.lost
         self._pending = {key: one for key, one in self._pending.items() if key in running}
         self.workers = {name: ticks for name, ticks in self.workers.items() if name not in lost}
         return [

@@ -61,7 +61,8 @@ class PNCounter:
 
     def add(self, identity: str, amount: int = 1) -> PNCounter:
         """Add an amount of either sign."""
-        up, down = max(amount, 0), max(-amount, 0)
+        up = max(amount, 0)
+        down = max(-amount, 0)
         return PNCounter(self.p.add(identity, up), self.n.add(identity, down))
 
     def merge(self, other: PNCounter) -> PNCounter:
@@ -109,7 +110,9 @@ class CounterReplica(BaseCore[object]):
         switch_to_flawed(self, flaws)
         self.peers = tuple(peer for peer in peers if peer != name)
         *_, last = CounterRecord(0, self._identity(name, nonce), PNCounter()), *records
-        self._slot, self.identity, self.counter = last.slot, last.identity, last.counter
+        self._slot = last.slot
+        self.identity = last.identity
+        self.counter = last.counter
 
     def report(self) -> dict[str, Any]:
         """The value as far as this replica knows it."""
@@ -146,5 +149,7 @@ class CounterReplica(BaseCore[object]):
     def _store(self, counter: PNCounter) -> Effects:
         if counter == self.counter:
             return ()
-        old, self._slot, self.counter = self._slot, 1 - self._slot, counter
+        old = self._slot
+        self._slot = 1 - self._slot
+        self.counter = counter
         return Persist(CounterRecord(self._slot, self.identity, counter)), Discard((str(old),))

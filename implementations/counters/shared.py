@@ -136,8 +136,10 @@ class CounterClient(BaseCore[object]):
 
     def __init__(self, name: str, server: str, records: Iterable[Record] = ()) -> None:
         """Recover from the records of the log, oldest first. Carry out `resume()` next."""
-        self.name, self.server = name, server
-        self.begun, self.finished = BegunRecord(name, 0, 0), Written(name, 0, 0)
+        self.name = name
+        self.server = server
+        self.begun = BegunRecord(name, 0, 0)
+        self.finished = Written(name, 0, 0)
         for record in records:
             if isinstance(record, BegunRecord):
                 self.begun = record

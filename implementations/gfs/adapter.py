@@ -59,7 +59,8 @@ def disk_after(records: Iterable[Any]) -> tuple[list[Replica], dict[str, bytes]]
     for record in records:
         match record:
             case Clone(handle, version, data):
-                versions[handle], held[handle] = version, data
+                versions[handle] = version
+                held[handle] = data
             case HasVersion(handle, version):
                 versions[handle] = version
             case Mutation(handle, offset, data):
@@ -110,7 +111,8 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     @cached_property
     def options(self) -> GfsOptions:
         """The spec's lease, which it grants to any number of replicas."""
-        lease, drift = self.parameters["lease"], self.parameters["drift"]
+        lease = self.parameters["lease"]
+        drift = self.parameters["drift"]
         return GfsOptions(lease=lease, drift=drift, min_replicas=1, flaws=frozenset(self.flaws))
 
     def create(self, name: str) -> Any:
@@ -202,7 +204,8 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A chunkserver's replica and lease."""
-        replica, lease = site.core.replica(HANDLE), site.core.leases.get(HANDLE, PrimaryLease())
+        replica = site.core.replica(HANDLE)
+        lease = site.core.leases.get(HANDLE, PrimaryLease())
         left = max(lease.until - site.core.now, 0)
         return {
             "version": replica.version,

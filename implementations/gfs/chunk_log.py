@@ -71,7 +71,8 @@ class ChunkLog:
                     yield contract.Discard((_VERSION + effect.record.handle,))
 
     def _apply(self, record: Record) -> None:
-        replicas, handle = self._replicas, record.handle
+        replicas = self._replicas
+        handle = record.handle
         match record:
             case Clone(_, version, data):
                 self._data[handle] = bytearray(data)

@@ -84,7 +84,8 @@ class Chunkserver(BaseCore[object]):
         The incarnation is `now`, until `Opened` gives one that does not depend on the clock.
         """
         switch_to_flawed(self, options.flaws)
-        self.options, self.now = options, now
+        self.options = options
+        self.now = now
         self.replicas = {one.handle: one for one in replicas}
         self.leases: dict[str, PrimaryLease] = {}
         self.incarnation = now
@@ -168,9 +169,11 @@ class Chunkserver(BaseCore[object]):
             return
         lease = self.leases.setdefault(message.handle, PrimaryLease())
         if isinstance(message, Grant):
-            lease.granted, lease.secondaries = True, message.secondaries
+            lease.granted = True
+            lease.secondaries = message.secondaries
         elif self.is_primary(message.handle) and message.number == lease.extensions:
-            lease.until, lease.asked_until = lease.asked_until or lease.until, None
+            lease.until = lease.asked_until or lease.until
+            lease.asked_until = None
 
     def _extensions(self) -> list[Extend]:
         """The requests for the leases in use. A repeated one counts from its first time."""
@@ -178,7 +181,8 @@ class Chunkserver(BaseCore[object]):
         for handle in filter(self.is_primary, self.leases):
             lease = self.leases[handle]
             if lease.used:
-                lease.used, lease.extensions = False, lease.extensions + 1
+                lease.used = False
+                lease.extensions = lease.extensions + 1
                 lease.asked_until = self.now + self._trusted_ticks()
             if lease.asked_until is not None:
                 requests.append(Extend(handle, self.replicas[handle].version, lease.extensions))
@@ -217,8 +221,10 @@ class Chunkserver(BaseCore[object]):
         return effects
 
     def _new_version(self, message: NewVersion) -> list[object]:
-        handle, version = message.handle, message.version
-        old, answer = self.replica(handle), HasVersion(handle, version)
+        handle = message.handle
+        version = message.version
+        old = self.replica(handle)
+        answer = HasVersion(handle, version)
         effects: list[object] = []
         creates = message.base == 0 and self._may_store(handle, message.incarnation)
         if message.base <= old.version < version and (old.intact or creates):
@@ -235,7 +241,8 @@ class Chunkserver(BaseCore[object]):
         return effects
 
     def _clone(self, message: Clone) -> list[object]:
-        handle, version = message.handle, message.version
+        handle = message.handle
+        version = message.version
         effects: list[object] = []
         if self.replica(handle).version < version and self._may_store(handle, message.incarnation):
             effects += self._change(Replica(handle, version, len(message.data), True), message)
@@ -280,7 +287,8 @@ class Chunkserver(BaseCore[object]):
             (client, request), data = next(iter(lease.queue.items()))
             mutation = Mutation(handle, self.replicas[handle].length, data)
             if lease.pending is None and self._fits(mutation):
-                lease.pending, lease.awaited = mutation, set(lease.secondaries)
+                lease.pending = mutation
+                lease.awaited = set(lease.secondaries)
                 effects += [self._apply(mutation), *self._forward(handle)]
             if lease.pending and not self._may_reply(lease):
                 break

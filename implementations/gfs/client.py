@@ -74,19 +74,24 @@ class GfsClient(contract.BaseCore[object]):
         return [contract.CancelTimer(key)]
 
     def _locate(self, call: _PendingCall) -> list[object]:
-        asked, call.locating = call.asked, True
+        asked = call.asked
+        call.locating = True
         locate = Locate(asked.request, asked.path, call.index, isinstance(asked, Append))
         return [contract.Send(self.options.master, locate), contract.SetTimer(asked.request)]
 
     def _answered(self, call: _PendingCall, answer: Located | Pushed | Fetched) -> list[object]:
-        asked, request = call.asked, answer.request
-        path, reads = asked.path, isinstance(asked, Read)
+        asked = call.asked
+        request = answer.request
+        path = asked.path
+        reads = isinstance(asked, Read)
         match answer:
             case Located(version=0) if reads:
                 return self._finish(WasRead(request, None))
             case Located(_, index, handle, version, servers) if servers and call.locating:
                 server = servers[call.tries % len(servers)]
-                call.index, call.tries, call.locating = index, call.tries + 1, False
+                call.index = index
+                call.tries = call.tries + 1
+                call.locating = False
                 if isinstance(asked, Append):
                     return [contract.Send(server, Push(request, handle, asked.data))]
                 return [

@@ -23,7 +23,8 @@ from quorate.runtime.storage.file import make_folder, sync_file, sync_folder
 from .events import Damaged, Opened, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 
-_FIELDS, _CRC = Struct(">QI"), Struct(">I")
+_FIELDS = Struct(">QI")
+_CRC = Struct(">I")
 _HEADER = _FIELDS.size + _CRC.size
 _NAME = re.compile(r"([0-9a-f]{32})\.([0-9]+)(\.damaged)?")
 
@@ -45,7 +46,8 @@ class ChunkFiles:
         """Open or create the folder, and clear away what a crash has left."""
         make_folder(folder)
         sync_folder(folder)
-        self._folder, self._draft = folder, folder / "chunk.draft"
+        self._folder = folder
+        self._draft = folder / "chunk.draft"
         self._core: ProtocolCore | None = None
         self._draft.unlink(missing_ok=True)
         self._paths: dict[str, Path] = {}
@@ -99,7 +101,8 @@ class ChunkFiles:
         """Up to `size` bytes, from verified blocks. Raises ChecksumError."""
         with self._open(handle) as file:
             length, last = _header(file, handle)
-            start, blocks = offset - offset % self.block, []
+            start = offset - offset % self.block
+            blocks = []
             for at in range(start, min(offset + size, length), self.block):
                 file.seek(self._position(at))
                 data = file.read(min(self.block, length - at))
@@ -148,7 +151,9 @@ class ChunkFiles:
         rest = memoryview(data)
         while piece := rest[: self.block - length % self.block]:
             file.write(piece)
-            rest, length, crc = rest[len(piece) :], length + len(piece), crc32(piece, crc)
+            rest = rest[len(piece) :]
+            length = length + len(piece)
+            crc = crc32(piece, crc)
             if length % self.block == 0:
                 file.write(_CRC.pack(crc))
                 crc = _seed(handle, length)

@@ -86,7 +86,8 @@ class GfsMaster(BaseCore[object]):
     def __init__(self, options: GfsOptions, records: Iterable[Entry], now: int) -> None:
         """Start from the log, or from a copy of the backup's. Carry out `start()` next."""
         switch_to_flawed(self, options.flaws)
-        self.options, self.now = options, now
+        self.options = options
+        self.now = now
         self.log = OperationLog(records)
         self.chunks = {one: ChunkState(one, now + options.lease) for one in self.log.entries}
         self.incarnations: dict[str, int] = {}
@@ -196,7 +197,8 @@ class GfsMaster(BaseCore[object]):
 
     def _heartbeat(self, server: str, replicas: tuple[Replica, ...]) -> list[object]:
         """Note a server's replicas. One that it no longer lists counts as damaged."""
-        self._heard[server], self._load[server] = self.now, len(replicas)
+        self._heard[server] = self.now
+        self._load[server] = len(replicas)
         effects = [effect for one in replicas for effect in self._note(server, one)]
         listed = {one.handle for one in replicas}
         for chunk in (one for one in self.chunks.values() if one.handle not in listed):
@@ -258,17 +260,21 @@ class GfsMaster(BaseCore[object]):
     def _begin_round(
         self, chunk: ChunkState, primary: str, members: frozenset[str]
     ) -> list[object]:
-        chunk.stage, chunk.primary, chunk.members = LeaseStage.ISSUING, primary, members
+        chunk.stage = LeaseStage.ISSUING
+        chunk.primary = primary
+        chunk.members = members
         chunk.addressed = {server: self.incarnations.get(server, 0) for server in members}
         entry = self._entry(chunk)
         return self.log.write(replace(entry, issued=entry.issued + 1)) + self._ask(chunk)
 
     def _ask(self, chunk: ChunkState) -> list[object]:
         """Send the requests of the round's stage, for the first time or again."""
-        entry, handle = self._entry(chunk), chunk.handle
+        entry = self._entry(chunk)
+        handle = chunk.handle
         if chunk.stage is not LeaseStage.RAISING:
             return [Send(self.options.backup, entry), SetTimer(handle)]
-        others, current = chunk.members - {chunk.primary}, self.current(chunk)
+        others = chunk.members - {chunk.primary}
+        current = self.current(chunk)
         targets = tuple(sorted(others - current))
         lives = tuple((server, chunk.addressed[server]) for server in targets)
         lead = NewVersion(handle, entry.issued, self._base(chunk), True, targets, 0, lives)
@@ -301,7 +307,8 @@ class GfsMaster(BaseCore[object]):
         return self._commit(chunk) if chunk.stage is LeaseStage.RAISING and raised else []
 
     def _commit(self, chunk: ChunkState) -> list[object]:
-        chunk.stage, entry = LeaseStage.COMMITTING, self._entry(chunk)
+        chunk.stage = LeaseStage.COMMITTING
+        entry = self._entry(chunk)
         return self.log.write(replace(entry, version=entry.issued)) + self._ask(chunk)
 
     def _grant(self, chunk: ChunkState) -> list[object]:
@@ -320,5 +327,6 @@ class GfsMaster(BaseCore[object]):
         return [Send(primary, Extended(chunk.handle, asked.version, asked.number))]
 
     def _end_round(self, chunk: ChunkState) -> list[object]:
-        chunk.stage, chunk.members = LeaseStage.IDLE, frozenset()
+        chunk.stage = LeaseStage.IDLE
+        chunk.members = frozenset()
         return [CancelTimer(chunk.handle)]

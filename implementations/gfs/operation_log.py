@@ -38,7 +38,8 @@ class OperationLog:
         if old is None:
             self.entries[handle] = entry
             return [contract.Persist(entry)]
-        issued, version = max(old.issued, entry.issued), max(old.version, entry.version)
+        issued = max(old.issued, entry.issued)
+        version = max(old.version, entry.version)
         new = self.entries[handle] = replace(old, issued=issued, version=version)
         return [] if new == old else [contract.Persist(new), contract.Discard((_key(old),))]
 

@@ -33,7 +33,8 @@ class LoggingMaster(GfsMaster):
 
     def describe(self, event: object, _: Sequence[object]) -> Iterable[Line]:
         """The lines since the last call."""
-        lines, self._lines = self._lines, ()
+        lines = self._lines
+        self._lines = ()
         if isinstance(event, Start):
             times = {"lease": self.options.lease, "drift": self.options.drift}
             upkeep = self.options.extend_leases or self.options.collect_stale

@@ -121,7 +121,8 @@ class BullyElector(BaseCore[object]):
         if name not in ranks or len(set(ranks)) < len(ranks):
             raise LocalError(f"the nodes {ranks} must be distinct, and include {name!r}")
         self.name = name
-        self.lower, self.higher = ranks[: ranks.index(name)], ranks[ranks.index(name) + 1 :]
+        self.lower = ranks[: ranks.index(name)]
+        self.higher = ranks[ranks.index(name) + 1 :]
         self.incarnation = max((one.incarnation for one in records), default=-1)
         self.suspected: set[str] = set()
         self.halted: dict[str, int] = {}
@@ -203,12 +204,15 @@ class BullyElector(BaseCore[object]):
         return *saved, Watch(self.lower), *self._halt_lower(), *self._conclude()
 
     def _enter(self, status: BullyStage, epoch: int | None) -> None:
-        self.status, self.epoch = status, epoch
+        self.status = status
+        self.epoch = epoch
         self.coordinator: str | None = None
         self.members: frozenset[str] = frozenset()
 
     def _resume(self, coordinator: str, members: frozenset[str]) -> None:
-        self.status, self.coordinator, self.members = BullyStage.NORMAL, coordinator, members
+        self.status = BullyStage.NORMAL
+        self.coordinator = coordinator
+        self.members = members
 
     def _halt_lower(self) -> Effects:
         return *(Send(peer, Halt(self.incarnation)) for peer in self.lower), SetTimer(CHECK)

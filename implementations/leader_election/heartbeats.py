@@ -33,7 +33,8 @@ class HeartbeatElector(contract.BaseCore[object]):
         """A peer is suspected after more than `patience` beats without one of its own."""
         if patience < 1:
             raise contract.LocalError(f"patience={patience}: it must be at least 1")
-        self.elector, self._patience = elector, patience
+        self.elector = elector
+        self._patience = patience
         self._silence = dict.fromkeys((*elector.lower, *elector.higher), 0)
 
     def report(self) -> dict[str, Any]:

@@ -57,7 +57,8 @@ class RingElector(BaseCore[object]):
     ) -> None:
         """The initiator with the highest number wins; the other processes only relay."""
         switch_to_flawed(self, flaws)
-        self.name, self.successor = name, successor
+        self.name = name
+        self.successor = successor
         self.token = Token(number, name)
         self.initiator = self.standing = initiator
         self.leader: str | None = None
@@ -72,7 +73,8 @@ class RingElector(BaseCore[object]):
         if setup.name not in setup.nodes:
             raise LocalError(f"the ring {setup.nodes} must include {setup.name!r}")
         at = setup.nodes.index(setup.name)
-        number, initiator = setup.get("number", int, at), setup.get("initiator", bool, True)
+        number = setup.get("number", int, at)
+        initiator = setup.get("initiator", bool, True)
         successor = setup.nodes[at - 1]
         return cls(setup.name, number, successor, initiator=initiator, flaws=setup.flaws), ()
 

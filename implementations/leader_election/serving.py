@@ -28,7 +28,8 @@ class _LoggingElector(HeartbeatElector):
     lines: tuple[Line, ...] = ()
 
     def _tell(self, event: Any) -> tuple[object, ...]:
-        elector, suspected = self.elector, self.elector.suspected
+        elector = self.elector
+        suspected = self.elector.suspected
         effects = super()._tell(event)
         if isinstance(event, Start | Received | TimedOut) or elector.suspected != suspected:
             name = type(getattr(event, "message", event)).__name__
@@ -42,7 +43,8 @@ class _LoggingElector(HeartbeatElector):
         return effects
 
     def describe(self, _: object, __: Sequence[object]) -> tuple[Line, ...]:
-        lines, self.lines = self.lines, ()
+        lines = self.lines
+        self.lines = ()
         return lines
 
 

@@ -56,7 +56,9 @@ class LockClient(BaseCore[object]):
     def __init__(self, cell: Iterable[str], options: LockOptions, *, now: int = 0) -> None:
         """`cell` names the replicas, or the single master."""
         switch_to_flawed(self, options.flaws)
-        self.cell, self.options, self.now = tuple(cell), options, now
+        self.cell = tuple(cell)
+        self.options = options
+        self.now = now
         self.status = Status.OPENING
         self.session = 0
         self.trusted_until = now
@@ -105,8 +107,11 @@ class LockClient(BaseCore[object]):
             case TimedOut(LockTimer.RETRY) if self.wanted:
                 return self._ask()
             case TimedOut(LockTimer.GRACE) if self.status is Status.JEOPARDY:
-                self.status, self.requested_until = Status.EXPIRED, None
-                self.wanted, self.held, self.tokens = set(), set(), {}
+                self.status = Status.EXPIRED
+                self.requested_until = None
+                self.wanted = set()
+                self.held = set()
+                self.tokens = {}
                 return [*map(CancelTimer, (LockTimer.KEEP_ALIVE, LockTimer.RETRY)), self.status]
             case Lock(lock) if self.session and lock not in self.wanted and lock not in self.held:
                 self.wanted.add(lock)
@@ -178,12 +183,14 @@ class LockClient(BaseCore[object]):
     def _answered(self, master: str) -> list[object]:
         self._masters = (master,)
         if self.requested_until is not None:
-            self.trusted_until, self.requested_until = self.requested_until, None
+            self.trusted_until = self.requested_until
+            self.requested_until = None
         return self._review()
 
     def _review(self) -> list[object]:
         """Enter or leave jeopardy, and tell the application."""
-        before, safe = self.status, self.now < self.trusted_until
+        before = self.status
+        safe = self.now < self.trusted_until
         self.status = Status.SAFE if safe else Status.JEOPARDY
         if self.status is before:
             return []

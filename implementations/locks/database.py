@@ -58,7 +58,8 @@ class LockDatabase:
     """Sessions and locks. Beyond twice `keep` locks, the free ones are forgotten."""
 
     def __init__(self, changes: Iterable[LockChange] = (), keep: int = MAX_LOCKS) -> None:
-        self.keep, self.floor = keep, 0
+        self.keep = keep
+        self.floor = 0
         """`floor` is the highest generation of a forgotten lock. Unknown locks go on from there."""
         self.sessions: dict[LockSession, set[str]] = {}
         """For each session, the locks that it has or waits for."""

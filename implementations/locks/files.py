@@ -80,7 +80,8 @@ class FileServer(contract.BaseCore[object]):
     def _handle(self, event: object) -> list[object]:
         match event:
             case contract.Received(sender, Write(lock, token, number) as write):
-                new, old = FileRecord(sender, write), self.files.get(lock)
+                new = FileRecord(sender, write)
+                old = self.files.get(lock)
                 if old and self.sequencers and self._is_stale(new, old):
                     return [contract.Send(sender, Written(lock, token, number, accepted=False))]
                 self.files[lock] = new

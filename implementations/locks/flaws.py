@@ -19,7 +19,8 @@ class FlawedMaster(LockMaster, FlawedVariant, of=LockMaster):
 
     def take_over(self) -> list[object]:
         """Start without the generations, or without time left on the leases."""
-        effects, locks = super().take_over(), self.database.locks
+        effects = super().take_over()
+        locks = self.database.locks
         if self.has("token_not_persisted"):
             locks.update({name: replace(lock, generation=0) for name, lock in locks.items()})
         if self.has("leases_not_extended"):

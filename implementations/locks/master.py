@@ -52,7 +52,8 @@ class LockMaster(BaseCore[object]):
     ) -> None:
         """Load the stored records. The driver then carries out `take_over()`."""
         switch_to_flawed(self, options.flaws)
-        self.options, self.now = options, now
+        self.options = options
+        self.now = now
         self.database = LockDatabase(changes, options.max_locks)
         self.deadlines: dict[LockSession | LockDelayTimer, int] = {}
 
@@ -130,7 +131,8 @@ class LockMaster(BaseCore[object]):
             if lock.delayed and LockDelayTimer(lock.name) not in self.deadlines:
                 effects.append(self._delay(lock))
             if lock.holder is None and not lock.delayed and lock.waiting:
-                first, token = lock.waiting[0], lock.generation + 1
+                first = lock.waiting[0]
+                token = lock.generation + 1
                 locks[at] = LockState(lock.name, token, first, lock.waiting[1:])
                 effects.append(Send(first.client, Lease(first.number, lock.name, token)))
         return [self._save(LockChange(tuple(locks), closed=closed)), *effects]

@@ -57,7 +57,9 @@ class LockReplica(contract.BaseCore[object]):
         self, server: raft.RaftCore, options: LockOptions, now: int, snapshot_every: int
     ) -> None:
         """Use `recover`, which also applies the stored state."""
-        self.raft, self.options, self.now = server, options, now
+        self.raft = server
+        self.options = options
+        self.now = now
         server.check_payloads(_check)
         self.database = LockDatabase(keep=options.max_locks)
         """The committed state."""
@@ -166,7 +168,9 @@ class LockReplica(contract.BaseCore[object]):
         if term == self._term:
             return []
         timers = self.master.deadlines if self.master else {}
-        self._term, self.master, self._replies = term, None, {}
+        self._term = term
+        self.master = None
+        self._replies = {}
         return [*map(contract.CancelTimer, timers), *(() if term is None else self._confirm([]))]
 
     def _reply(self) -> list[object]:
@@ -181,7 +185,8 @@ class LockReplica(contract.BaseCore[object]):
         return effects
 
     def _compact(self) -> list[object]:
-        applied, snapshot = self.raft.last_applied, self.raft.snapshot
+        applied = self.raft.last_applied
+        snapshot = self.raft.snapshot
         if applied - (snapshot.last_index if snapshot else 0) < self._snapshot_every:
             return []
         return self._tell_raft(raft.Compact(applied, CODEC.encode(self.database.snapshot())))

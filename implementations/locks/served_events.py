@@ -28,7 +28,8 @@ class LoggingReplica(LockReplica):
 
     def describe(self, _: object, __: Sequence[object]) -> Iterable[Line]:
         """The lines since the last call."""
-        lines, self._lines = self._lines, ()
+        lines = self._lines
+        self._lines = ()
         return [line for line in lines if line["event"] != "TimedOut" or "change" in line]
 
     def _tell_master(self, event: Any) -> list[object]:
@@ -53,7 +54,8 @@ class LoggingReplica(LockReplica):
         return super()._follow(caused)
 
     def _reply(self) -> list[object]:
-        before, effects = self.master, super()._reply()
+        before = self.master
+        effects = super()._reply()
         if self.master is not before:
             times = {name: getattr(self.options, name) for name in ("lease", "drift", "lock_delay")}
             self._lines += ({"event": "TakeOver", "term": self._term, **times},)
@@ -65,7 +67,8 @@ class LoggingClient(LockClient):
 
     def describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:
         """The line for a step."""
-        request, told = event.request if isinstance(event, Call) else event, None
+        request = event.request if isinstance(event, Call) else event
+        told = None
         if any(isinstance(x, Send) and isinstance(x.message, Open | KeepAlive) for x in effects):
             told = {"event": "Call"}
         elif event == TimedOut(LockTimer.GRACE):

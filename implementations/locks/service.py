@@ -111,7 +111,8 @@ class LeaseServer(BaseCore[object]):
 
     def report(self) -> dict[str, Any]:
         """The holder, the newest token and the queue."""
-        holder, state = self.lease and self.lease.to, self.state
+        holder = self.lease and self.lease.to
+        state = self.state
         return {"holder": holder, "token": state.newest, "waiting": [*state.waiting]}
 
     @classmethod
@@ -135,11 +136,13 @@ class LeaseServer(BaseCore[object]):
         waiting = self.state.waiting
         match event:
             case Lease(token, to) if self._may_grant(event):
-                self.lease, self.locked = event, True
+                self.lease = event
+                self.locked = True
                 self.state = LeaseRecord(token, tuple(one for one in waiting if one != to))
                 return [Persist(self.state), SetTimer(event), Send(to, event)]
             case TimedOut(timer) if self._ends_lock(timer):
-                self.lease, self.locked = None, False
+                self.lease = None
+                self.locked = False
                 return []
             case Received(sender, Ask()):
                 if self.lease and self.lease.to == sender:
@@ -151,7 +154,8 @@ class LeaseServer(BaseCore[object]):
             case Received(sender, Release(token)):
                 if not self._ends_lock(Lease(token, sender)):
                     return []
-                self.lease, self.locked = None, False
+                self.lease = None
+                self.locked = False
                 return [CancelTimer(Lease(token, sender))]
             case Received(sender, message):
                 raise RemoteError(f"{sender} sent {message!r}, which is not for the service")
@@ -175,7 +179,8 @@ class LeaseHolder(BaseCore[object]):
     )
 
     def __init__(self, service: str, lock: str) -> None:
-        self.service, self.lock = service, lock
+        self.service = service
+        self.lock = lock
         self.token = 0
         """The token of the lease that it believes it has, or 0."""
         self._writes = 0
@@ -196,7 +201,8 @@ class LeaseHolder(BaseCore[object]):
                 self._writes += 1
                 return [Send(server, Write(self.lock, self.token, self._writes, data))]
             case Unlock(self.lock) if self.token:
-                token, self.token = self.token, 0
+                token = self.token
+                self.token = 0
                 return [Send(self.service, Release(token))]
             case Received(_, Lease(token)):
                 self.token = token

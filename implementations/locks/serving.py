@@ -97,13 +97,16 @@ class LockService(MajorityService):
     @route("POST", "/sessions")
     async def open(self, _: HttpRequest) -> object:
         """Open a `session`. It ends unless it is used within each lease."""
-        node, times = self.node, self._replica.core.options
+        node = self.node
+        times = self._replica.core.options
         assert isinstance(node.settings, _LockSettings)
         if len(self._used) >= node.settings.max_sessions:
             raise HttpError(503, "this node has max_sessions sessions")
-        part, options = f"_{secrets.token_hex(8)}", {"lease": times.lease, "drift": times.drift}
+        part = f"_{secrets.token_hex(8)}"
+        options = {"lease": times.lease, "drift": times.drift}
         client = node.host(LoggingClient, part=part, nodes=node.founders, options=options)
-        client.describe, client.on_effect = client.timed(client.core.describe), self._wake
+        client.describe = client.timed(client.core.describe)
+        client.on_effect = self._wake
         self._used[part] = monotonic()
         client.step(Start())
         await client.ask(Connect(0))
@@ -173,7 +176,8 @@ class LockService(MajorityService):
 
     def _require_room(self, client: LoggingClient, lock: str) -> None:
         """Refuse a lock before the cell hears of it. Other nodes' open requests are not counted."""
-        limits, cell = self.node.settings, self._replica.core.database
+        limits = self.node.settings
+        cell = self._replica.core.database
         assert isinstance(limits, _LockSettings)
         if len(client.held) + len(client.wanted) >= limits.max_session_locks:
             raise HttpError(413, "the session has or awaits max_session_locks locks")

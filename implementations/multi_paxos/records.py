@@ -87,5 +87,7 @@ _KINDS: dict[str, type[Record]] = {
     "voting": VotingRecord,
 }
 CODEC = JsonCodec(_KINDS, key=lambda record: record.key)
-encode, decode = CODEC.encode, CODEC.decode
-persist, load = CODEC.persist, CODEC.load
+encode = CODEC.encode
+decode = CODEC.decode
+persist = CODEC.persist
+load = CODEC.load

@@ -27,7 +27,8 @@ class PaxosStepLogger:
 
     def __call__(self, event: object, effects: Sequence[Any]) -> Iterator[Line]:
         """The lines for the step that the core has just taken."""
-        core, ledger = self._core, self._core.ledger
+        core = self._core
+        ledger = self._core.ledger
         if type(event) is Start:
             yield {"event": "Start", "acceptors": core.acceptors}
         records = [one.record for one in effects if type(one) is Persist]
@@ -35,7 +36,8 @@ class PaxosStepLogger:
             if type(record) is PromiseRecord:
                 yield {"event": "Promise", "ballot": _ballot(record.ballot)}
         if (leading := core.leadership) and leading.leads and leading.ballot != self._led:
-            self._led, quorum = leading.ballot, sorted(leading.promised_by)
+            self._led = leading.ballot
+            quorum = sorted(leading.promised_by)
             yield {"event": "Lead", "ballot": _ballot(leading.ballot), "quorum": quorum}
         sent = (one.message for one in effects if type(one) is Send)
         votes = [one for one in records if type(one) is VoteRecord]

@@ -46,14 +46,16 @@ class PaxosStore(TextKeyValue, MajorityService):
     def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.hosted = node.host(_ServedReplica, flaws=self.flaws_of_core)
-        self.hosted.on_effect, self.hosted.admits = self._on_effect, self.admits
+        self.hosted.on_effect = self._on_effect
+        self.hosted.admits = self.admits
         self.core = self.hosted.core
         self.hosted.describe = PaxosStepLogger(self.core)
 
     @property
     def leader(self) -> str | None:
         """See `KeyValue`. The core leads on without a majority, but can choose nothing."""
-        name, acceptors = self.node.name, self.core.acceptors
+        name = self.node.name
+        acceptors = self.core.acceptors
         reached = sum(one == name or self.node.peers.is_up(one) for one in acceptors)
         is_alone = self.core.leader == name and 2 * reached <= len(acceptors)
         return None if is_alone else self.core.leader

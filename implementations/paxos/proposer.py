@@ -234,7 +234,8 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
 
     def _phase_2a(self, name: str, state: ProposerInstance) -> _Step:
         """Section 2.2, phase 2 (a): ask the acceptors to vote."""
-        value, above = self._safe_value(state), state.above
+        value = self._safe_value(state)
+        above = state.above
         after = ProposerInstance(
             state.tried, PaxosPhase.PROPOSING, state.wanted, value, above=above
         )

@@ -31,5 +31,7 @@ Record: TypeAlias = BallotRecord | AcceptorRecord
 
 _KINDS: dict[str, type[Record]] = {"ballot": BallotRecord, "acceptor": AcceptorRecord}
 CODEC = JsonCodec(_KINDS, key=lambda record: record.instance)
-encode, decode = CODEC.encode, CODEC.decode
-persist, load = CODEC.persist, CODEC.load
+encode = CODEC.encode
+decode = CODEC.decode
+persist = CODEC.persist
+load = CODEC.load

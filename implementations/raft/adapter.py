@@ -50,7 +50,8 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def recover(self, name: str, log: StorageLog) -> tuple[core.RaftCore, tuple[core.Effect, ...]]:
         """Recover a server from its log. Its clock keeps running through a crash."""
         members = self.members or self.names
-        records, now = core.RaftJournal(log).load(), self.clocks.shows(name)
+        records = core.RaftJournal(log).load()
+        now = self.clocks.shows(name)
         return core.RaftCore.recover(name, members, records, self.options(), now=now)
 
     def options(self) -> core.RaftOptions:
@@ -72,7 +73,8 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         """Record the leaders of each term."""
         if site.core.role is not core.RaftRole.LEADER:
             return
-        elected, term = self.common.get("elected", {}), site.core.current_term
+        elected = self.common.get("elected", {})
+        term = site.core.current_term
         leaders = elected.get(term, ())
         if site.name not in leaders:
             self.common["elected"] = elected | {term: {*leaders, site.name}}

@@ -18,7 +18,8 @@ from .records import Record
 from .rules import RaftRules
 from .server import FollowerProgress, RaftRole
 
-_MEMBERS, _LEARNER = "members", "learner"
+_MEMBERS = "members"
+_LEARNER = "learner"
 
 
 class RaftCore(contract.BaseCore[Effect]):
@@ -256,7 +257,8 @@ class RaftCore(contract.BaseCore[Effect]):
     @property
     def match_index(self) -> Mapping[str, int]:
         """On a leader: the highest index known to be replicated on each other member."""
-        known, learner = self._server.progress, self.learner
+        known = self._server.progress
+        learner = self.learner
         return {peer: one.match_index for peer, one in known.items() if peer != learner}
 
     @property

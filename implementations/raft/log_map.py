@@ -13,7 +13,8 @@ VALUES = 8
 
 def read(line: Line) -> Line | None:
     """Translate a line to the spec's names."""
-    node, state = _server(line["node"]), line.get("state")
+    node = _server(line["node"])
+    state = line.get("state")
     step: Line = {"event": line["event"], "node": node}
     if "clock" in line:
         step["clock"] = {_server(name): count for name, count in line["clock"].items()}
@@ -59,7 +60,8 @@ def _message(sender: str, message: Line) -> Line:
 
 
 def _state(state: Line) -> Line:
-    voted_for, last = state["voted_for"], state["last"]
+    voted_for = state["voted_for"]
+    last = state["last"]
     log: Line = {"length": state["last_index"]}
     return {
         "current_term": state["term"],

@@ -128,14 +128,18 @@ def decode(entry: bytes) -> Record:
         fields: dict[str, Any] = json.loads(entry)
         match fields["record"]:
             case "term":
-                term, vote = _number(fields["term"]), _name(fields["voted_for"])
+                term = _number(fields["term"])
+                vote = _name(fields["voted_for"])
                 return TermRecord(term, vote, _number(fields["commit"]), _part(fields))
             case "entries":
-                first, entries = _number(fields["first"]), _entries(fields["entries"])
+                first = _number(fields["first"])
+                entries = _entries(fields["entries"])
                 return EntriesRecord(first, entries, _part(fields))
             case "checkpoint":
-                term, vote = _number(fields["term"]), _name(fields["voted_for"])
-                snapshot, entries = _read_snapshot(fields["snapshot"]), _entries(fields["entries"])
+                term = _number(fields["term"])
+                vote = _name(fields["voted_for"])
+                snapshot = _read_snapshot(fields["snapshot"])
+                entries = _entries(fields["entries"])
                 return CheckpointRecord(term, vote, snapshot, entries, _number(fields["commit"]))
             case other:
                 raise ValueError(f"unknown kind {other!r}")

@@ -34,7 +34,9 @@ class RaftStepLogger:
 
     def __init__(self, core: RaftCore) -> None:
         self._core = core
-        self._term, self._role, self._base = core.current_term, core.role, core.history.base_index
+        self._term = core.current_term
+        self._role = core.role
+        self._base = core.history.base_index
 
     def __call__(self, event: Any, effects: Sequence[Any]) -> list[Line]:
         """The lines for the step that the core has just taken."""
@@ -47,7 +49,9 @@ class RaftStepLogger:
             lines.append({"event": "Compact", "index": core.history.base_index})
         if lines:
             lines[-1]["state"] = self._state()
-        self._term, self._role, self._base = core.current_term, core.role, core.history.base_index
+        self._term = core.current_term
+        self._role = core.role
+        self._base = core.history.base_index
         return [*lines, *(line for one in sent for line in _replication(one))]
 
     def _reaction(self, event: Any, sent: list[Send[Any]]) -> Iterator[Line]:

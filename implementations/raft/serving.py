@@ -158,7 +158,8 @@ class RaftStore(KeyValue, MajorityService):
 
         The order by matchIndex is stable. If a needed follower stalls, another overtakes it.
         """
-        message, core = send.message, self.core
+        message = send.message
+        core = self.core
         if type(message) is not AppendEntries or not 0 < len(message.entries) < _FEW:
             return 0
         known = core.match_index

@@ -27,7 +27,8 @@ class ChordMember:
     def __init__(self, me: int, ids: int, flaws: Iterable[str] = ()) -> None:
         """Create a node that is in no ring yet."""
         switch_to_flawed(self, frozenset(flaws))
-        self.me, self.ids = me, ids
+        self.me = me
+        self.ids = ids
         self.candidate: int | None = None
 
     def found(self, base: Iterable[int], length: int) -> None:
@@ -56,8 +57,10 @@ class ChordMember:
 
     def stabilize(self, answer: ChordPointers | None) -> None:
         """Apply the answer of `to_query()`, or None if that node is dead."""
-        asked, first_query = self.to_query(), self.candidate is None
-        self.candidate, successors = None, self.pointers.successors
+        asked = self.to_query()
+        first_query = self.candidate is None
+        self.candidate = None
+        successors = self.pointers.successors
         if answer is not None:
             successors = (asked, *answer.successors[:-1])
             if first_query and self._inside(self.me, answer.predecessor, asked):

@@ -109,7 +109,8 @@ class ChordPeer(BaseCore[object]):
         """All nodes share `ids` and `length`. `nonce` is new at each start: use a UUID."""
         if not 0 <= me < ids or length < 1:
             raise LocalError(f"need 0 <= me < ids and length > 0, not {me=}, {ids=}, {length=}")
-        self.member, self.length = ChordMember(me, ids, flaws), length
+        self.member = ChordMember(me, ids, flaws)
+        self.length = length
         self.serial = (nonce, 0)
         self.contact: int | None = None
         self.joined = self.doubting = False
@@ -130,11 +131,13 @@ class ChordPeer(BaseCore[object]):
     def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         if not setup.name.isdecimal():
             raise LocalError(f"a node's name is its identifier in decimal, not {setup.name!r}")
-        ids, length = setup.get("ids", int, 2**64), setup.get("length", int, 2)
+        ids = setup.get("ids", int, 2**64)
+        length = setup.get("length", int, 2)
         return cls(int(setup.name), ids, length, f"{setup.nonce:x}", setup.flaws), ()
 
     def _handle(self, event: Found | Join | TimedOut[ChordTimer] | Received[Message]) -> Effects:
-        asked, me = self.asked, self.member.me
+        asked = self.asked
+        me = self.member.me
         match event:
             case Found(base) if asked is None and me in base and self._are_ids(*base):
                 self.member.found(base, self.length)
@@ -204,7 +207,8 @@ class ChordPeer(BaseCore[object]):
         return (SetTimer(ChordTimer.NO_NOTIFICATION),) if heard else ()
 
     def _enter(self) -> Effects:
-        self.joined, self.contact = True, None
+        self.joined = True
+        self.contact = None
         return SetTimer(ChordTimer.NOTIFY), SetTimer(ChordTimer.NO_NOTIFICATION), Joined()
 
     def _next_query(self) -> SetTimer[ChordTimer]:

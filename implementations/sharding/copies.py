@@ -28,7 +28,8 @@ class DurableCopy:
         self.last = record
         self._keys.add(log_key(record))
         if isinstance(record, Snapshot):
-            self.data, self._budget = dict(record.data), len(record.data) + SLACK
+            self.data = dict(record.data)
+            self._budget = len(record.data) + SLACK
             return
         self._budget -= 1 + len(record.data)
         for key, value in record.data:

@@ -70,7 +70,9 @@ class ShardServer(contract.BaseCore[object]):
     ) -> None:
         """Rebuild the node from its log. All nodes must name the same `first_owner`, always."""
         contract.switch_to_flawed(self, frozenset(flaws))
-        self.name, self.owns, self.epoch = name, name == first_owner, 0
+        self.name = name
+        self.owns = name == first_owner
+        self.epoch = 0
         self.data: dict[str, str] = {}
         self.heir: str | None = None
         for record in records:
@@ -134,11 +136,17 @@ class ShardServer(contract.BaseCore[object]):
             case Put(key, value):
                 self.data[key] = value
             case Give(to):
-                self.owns, self.epoch, self.heir = False, self.epoch + 1, to
+                self.owns = False
+                self.epoch = self.epoch + 1
+                self.heir = to
             case Transfer(epoch, data):
-                self.owns, self.epoch, self.heir, self.data = True, epoch, None, dict(data)
+                self.owns = True
+                self.epoch = epoch
+                self.heir = None
+                self.data = dict(data)
             case Taken():
-                self.heir, self.data = None, {}
+                self.heir = None
+                self.data = {}
         return contract.Persist(record)
 
     def _offer(self, to: str) -> tuple[object, ...]:

@@ -46,7 +46,8 @@ class FlawedTokens(TokenPlacement, FlawedVariant, of=TokenPlacement):
         if self.has("replicas_on_one_node"):
             return tuple(self._clockwise(first, members)[: self._copies])
         if self.has("modulo_placement"):
-            names, at = sorted(members), first % len(members)
+            names = sorted(members)
+            at = first % len(members)
             return tuple(names[at:] + names[:at])[: self._copies]
         return super()._holders(first, members)
 

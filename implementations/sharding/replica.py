@@ -46,8 +46,10 @@ class ShardReplica:
 
     def __init__(self, name: str, arc: int, first: View, flaws: Iterable[str] = ()) -> None:
         switch_to_flawed(self, flaws)
-        self.name, self.arc = name, arc
-        self.epoch, self.primary = 0, first.primary(arc)
+        self.name = name
+        self.arc = arc
+        self.epoch = 0
+        self.primary = first.primary(arc)
         self.holders = {0: first.holders(arc)}  # By epoch.
         self.copy = DurableCopy(arc, 0 if name in self.holders[0] else NO_COPY)
         self.source: int | None = None  # The epoch whose holders a new primary asks.
@@ -69,7 +71,8 @@ class ShardReplica:
         """Take the next view. Returns True if it begins an epoch."""
         if view.holders(self.arc) == self.holders[self.epoch]:
             return False
-        self.epoch, self.primary = view.ring.version, view.primary(self.arc)
+        self.epoch = view.ring.version
+        self.primary = view.primary(self.arc)
         self.holders[self.epoch] = view.holders(self.arc)
         return True
 
@@ -80,7 +83,9 @@ class ShardReplica:
     def resume(self) -> list[object]:
         """Derive the open work from the epoch and the copy."""
         effects: list[object] = [Unknown(answer.request) for answer in self.answers]
-        self.source, self.waiting, self.answers = None, set(), []
+        self.source = None
+        self.waiting = set()
+        self.answers = []
         if self.owns:
             self._await_backups()
         elif self.primary == self.name:
@@ -157,7 +162,9 @@ class ShardReplica:
         if self.waiting or not self.owns:
             return []
         done: list[object] = list(self.answers)
-        batch, self.queue, self.answers = self.queue, [], []
+        batch = self.queue
+        self.queue = []
+        self.answers = []
         if not batch:
             return done
         changes: dict[str, str | None] = {}

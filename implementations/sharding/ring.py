@@ -75,7 +75,8 @@ class Ring:
         members = self.shares()
         if node in members:
             raise ValueError(f"{node!r} is in the ring already")
-        size, arcs = len(members) + 1, list(self.arcs)
+        size = len(members) + 1
+        arcs = list(self.arcs)
         while 2 * len(arcs) <= size * self.virtual_nodes:
             arcs = [holders for holders in arcs for _ in range(2)]
         if size <= self.copies:
@@ -94,7 +95,8 @@ class Ring:
 
     def leave(self, node: str) -> Ring:
         """Remove a node. Its arcs go to the emptiest nodes, and nothing else moves."""
-        held, arcs = _held(self.arcs), list(self.arcs)
+        held = _held(self.arcs)
+        arcs = list(self.arcs)
         if node not in held:
             raise ValueError(f"{node!r} is not in the ring")
         orphans = held.pop(node)

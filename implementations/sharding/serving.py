@@ -78,7 +78,8 @@ class ShardedStore(RejoiningService):
 
     def is_ready(self) -> bool:
         """True if the node has a view of the ring, and reaches all holders of some arc."""
-        node, views = self.node, self._store.core.views
+        node = self.node
+        views = self._store.core.views
         reached = {node.name, *filter(node.peers.is_up, node.peers.states())}
         return bool(views) and any(map(reached.issuperset, views[-1].ring.arcs))
 
@@ -137,7 +138,8 @@ class ShardedStore(RejoiningService):
             directory.handle(Publish(self._ring(members, last)))
 
     def _ring(self, members: set[str], last: Ring | None) -> Ring:
-        sizes, flaws = self._settings, self.node.config.flaws
+        sizes = self._settings
+        flaws = self.node.config.flaws
         arcs, copies = (len(last.arcs), last.copies) if last else (sizes.arcs, sizes.copies)
         tokens = TokenPlacement.hashed(members, arcs=arcs, copies=copies, flaws=flaws)
         return tokens.ring(members, last.version + 1 if last else 0)
@@ -219,7 +221,8 @@ class ShardedStore(RejoiningService):
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:
         """A line for each arc that an event concerns. Keys and values appear as checksums."""
-        core, message = self._store.core, getattr(event, "message", None)
+        core = self._store.core
+        message = getattr(event, "message", None)
         records = [one.record for one in effects if isinstance(one, Persist)]
         line: Line = {"event": type(message or event).__name__, "version": len(core.views) - 1}
         arcs = {one.arc for one in records if isinstance(one, Round)}
@@ -236,7 +239,8 @@ class ShardedStore(RejoiningService):
             line["event"] = "Answered"  # without a round, which only a flawed core does
             arcs.add(core.views[-1].arc_of(event.request.key))
         for arc in sorted(arcs):
-            replica, last = core.replicas[arc], core.replicas[arc].copy.last
+            replica = core.replicas[arc]
+            last = core.replicas[arc].copy.last
             rounds = [_summary(x) for x in records if isinstance(x, Round) and x.arc == arc]
             state = {"epoch": last.epoch, "serial": last.serial, "source": replica.source}
             yield {**line, "arc": arc, "rounds": rounds, **state, "waiting": [*replica.waiting]}

@@ -36,7 +36,9 @@ class StoreNode(contract.BaseCore[object]):
         flaws: Iterable[str] = (),
     ) -> None:
         """Rebuild the node from its log. Its first event must be `Start`."""
-        self.name, self._directory, self._flaws = name, directory, tuple(flaws)
+        self.name = name
+        self._directory = directory
+        self._flaws = tuple(flaws)
         self.views: list[store_messages.View] = []
         self.replicas: list[ShardReplica] = []
         self._started = False

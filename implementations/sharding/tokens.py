@@ -24,7 +24,8 @@ class TokenPlacement:
             raise ValueError("positions must be from 0 to 2**64 - 1")
         self._positions = sorted(owners)
         self._owners = [owners[position] for position in self._positions]
-        self._arcs, self._copies = arcs, copies
+        self._arcs = arcs
+        self._copies = copies
 
     @classmethod
     def hashed(

@@ -278,7 +278,8 @@ class Participant(BaseCore[Effect]):
 
     def _requested(self, sender: str, message: VoteRequest, known: ParticipantTransaction) -> _Step:
         """Asks for the vote once. One that has aborted without a vote says so."""
-        name, participants = message.transaction, message.participants
+        name = message.transaction
+        participants = message.participants
         if self.site not in participants or sender in participants:
             raise RemoteError(f"{sender!r} asks {self.site!r} to vote, not {list(participants)}")
         if known is _UNKNOWN:

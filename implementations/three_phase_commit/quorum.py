@@ -313,7 +313,8 @@ class QuorumSite(BaseCore[QuorumEffect]):
         role = known.role
         if known.state in DECIDED or not isinstance(role, Numbering) or sender not in role.awaited:
             return known, ()
-        missing, highest = role.awaited - {sender}, max(role.highest, last_elected)
+        missing = role.awaited - {sender}
+        highest = max(role.highest, last_elected)
         if missing:
             return replace(known, role=Numbering(role.members, missing, highest)), ()
         return self._number(name, known, role.members, highest)

@@ -131,4 +131,5 @@ class _QuorumRecordCodec(RecordCodec[QuorumEntered]):
 
 
 CODEC = _QuorumRecordCodec()
-persist, load = CODEC.persist, CODEC.load
+persist = CODEC.persist
+load = CODEC.load

@@ -32,7 +32,8 @@ class _RecordCodec(RecordCodec[StateRecord]):
     def from_entry(self, key: str, entry: bytes) -> StateRecord:
         try:
             fields = json.loads(entry)
-            coordinator, participants = fields["coordinator"], tuple(fields["participants"])
+            coordinator = fields["coordinator"]
+            participants = tuple(fields["participants"])
             state = SiteState(fields["state"])
         except (ValueError, KeyError, TypeError) as error:
             raise LocalError(f"not a record of three-phase commit: {entry!r}") from error
@@ -43,4 +44,5 @@ class _RecordCodec(RecordCodec[StateRecord]):
 
 
 CODEC = _RecordCodec()
-persist, load = CODEC.persist, CODEC.load
+persist = CODEC.persist
+load = CODEC.load

@@ -62,7 +62,8 @@ class ThreePhaseService(TransactionService):
 
     async def begin(self, name: TransactionName, participants: tuple[str, ...]) -> None:
         """See `TransactionService`. A quorum's coordinator votes yes by beginning."""
-        transaction, own = str(name), self.node.name
+        transaction = str(name)
+        own = self.node.name
         sites = tuple(dict.fromkeys((own, *participants)))
         if not self.by_quorum:
             self.coordinator.handle(Begin(transaction, participants))

@@ -362,7 +362,8 @@ class Coordinator(BaseCore[Effect]):
                 case StartRecord():
                     participants = record.participants
                 case DecisionRecord():
-                    decision, participants = record.decision, record.participants
+                    decision = record.decision
+                    participants = record.participants
                 case EndRecord():
                     return None, (Ended(transaction),)
                 case YesRecord():

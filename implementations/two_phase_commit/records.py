@@ -52,5 +52,7 @@ _KINDS: dict[str, type[Record]] = {
     "end": EndRecord,
 }
 CODEC = JsonCodec(_KINDS, key=lambda record: record.transaction)
-encode, decode = CODEC.encode, CODEC.decode
-persist, load = CODEC.persist, CODEC.load
+encode = CODEC.encode
+decode = CODEC.decode
+persist = CODEC.persist
+load = CODEC.load

@@ -28,7 +28,8 @@ class TwoPhaseService(TransactionService):
             raise ConfigError("on a real network, only termination=cooperative is safe")
         self.coordinator = node.host(Coordinator, part="coordinator")
         self.participant = node.host(Participant)
-        self.coordinator.on_effect, self.participant.on_effect = self._on_decision, self._on_request
+        self.coordinator.on_effect = self._on_decision
+        self.participant.on_effect = self._on_request
         self.attach(f"presumption={node.options.get('presumption', 'nothing')}", self.coordinator)
 
     @staticmethod
@@ -66,7 +67,8 @@ class TwoPhaseService(TransactionService):
     def _on_request(self, effect: object) -> Coroutine[Any, Any, None] | None:
         if not isinstance(effect, VoteRequested):
             return None
-        name, cast = effect.transaction, self.participant.handle
+        name = effect.transaction
+        cast = self.participant.handle
         return self.vote(name, lambda yes: cast(CastVote(name, Vote.YES if yes else Vote.NO)))
 
 

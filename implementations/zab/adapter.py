@@ -21,8 +21,10 @@ from .messages import Change
 class ZabSession(BroadcastSession, sessions.DialingSession):
     """A replica for each server."""
 
-    opens, closes = core.Connect, core.Close
-    connected, disconnected = core.Connected, core.Disconnected
+    opens = core.Connect
+    closes = core.Close
+    connected = core.Connected
+    disconnected = core.Disconnected
     vocabulary = sessions.Vocabulary(
         spec=Zab,
         network=sessions.FifoNetwork,

@@ -67,7 +67,8 @@ CODEC: JsonCodec[Record] = JsonCodec(
     },
     key=lambda record: _slot(record.number) if isinstance(record, CheckpointRecord) else _RECORDS,
 )
-persist, load = CODEC.persist, CODEC.load
+persist = CODEC.persist
+load = CODEC.load
 
 
 def last_zxid(history: Sequence[Entry]) -> Zxid:
@@ -117,7 +118,8 @@ class DurableState:
             apply(self.history, write)
         else:
             return [self.write(write)]
-        old, history = self.checkpoints, Change(ZERO, *split(self.history))
+        old = self.checkpoints
+        history = Change(ZERO, *split(self.history))
         new = CheckpointRecord(
             old + 1, self.accepted_epoch, self.current_epoch, self.starts, history
         )
@@ -137,8 +139,10 @@ class DurableState:
             case StartRecord(count):
                 self.starts = count
             case CheckpointRecord(number, accepted, current, starts, history):
-                self.accepted_epoch, self.current_epoch = accepted, current
-                self.checkpoints, self.starts = number, starts
+                self.accepted_epoch = accepted
+                self.current_epoch = current
+                self.checkpoints = number
+                self.starts = starts
                 apply(self.history, history)
             case _:
                 assert_never(record)

@@ -56,7 +56,8 @@ class ZabElection(contract.BaseCore[object]):
     def __init__(self, name: str, options: ZabOptions) -> None:
         contract.switch_to_flawed(self, options.flaws)
         options.require_member(name)
-        self.name, self.options = name, options
+        self.name = name
+        self.options = options
         self.round = 0
         self.own: Vote | None = None
         self.vote: Vote | None = None
@@ -78,7 +79,8 @@ class ZabElection(contract.BaseCore[object]):
             self.options.require_member(event.sender, contract.RemoteError)
         match event:
             case Look(epoch, zxid) if self.vote is None:
-                self.own, self.elected = Vote(epoch, zxid, self.name), None
+                self.own = Vote(epoch, zxid, self.name)
+                self.elected = None
                 self.round += 1
                 return self._adopt(self.own)
             case contract.Received(sender, Notification() as message):
@@ -124,7 +126,8 @@ class ZabElection(contract.BaseCore[object]):
         return self.options.members.index(vote.leader)
 
     def _adopt(self, vote: Vote) -> Effects:
-        self.vote, self.agreeing = vote, {self.name}
+        self.vote = vote
+        self.agreeing = {self.name}
         return self._notify(vote)
 
     def _notify(self, vote: Vote) -> Effects:
@@ -133,5 +136,7 @@ class ZabElection(contract.BaseCore[object]):
         return [*sends, contract.SetTimer(ZabTimer.ELECTION)]
 
     def _settle(self, leader: str) -> Elected:
-        self.elected, self.vote, self.agreeing = leader, None, set()
+        self.elected = leader
+        self.vote = None
+        self.agreeing = set()
         return Elected(leader)

@@ -63,7 +63,8 @@ class ReliableLink:
             ours = frame.target == self.here and self.there in (None, frame.source)
         if not ours:
             return ()
-        self.there, self.silence = frame.source, 0
+        self.there = frame.source
+        self.silence = 0
         if frame.received > self.acked:
             del self.unacked[: frame.received - self.acked]
             self.acked = frame.received

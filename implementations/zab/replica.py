@@ -115,7 +115,9 @@ class ZabReplica(BaseCore[object]):
         """Recover from the records of a log. Deliveries continue after the zxid `applied`."""
         switch_to_flawed(self, options.flaws)
         options.require_member(name)
-        self.name, self.options, self.applied = name, options, applied
+        self.name = name
+        self.options = options
+        self.applied = applied
         self.disk = DurableState(records)
         self._reset()
 
@@ -214,7 +216,8 @@ class ZabReplica(BaseCore[object]):
 
     def _begin(self, leader: str) -> Effects:
         self.options.require_member(leader)
-        self.leader, self.phase = leader, ZabPhase.DISCOVERY
+        self.leader = leader
+        self.phase = ZabPhase.DISCOVERY
         if self.leads:
             return self._hear(self.name, self.disk.accepted_epoch)
         self.peers.add(leader)
@@ -271,7 +274,8 @@ class ZabReplica(BaseCore[object]):
     # A leader
 
     def _lead(self, sender: str, message: object) -> Effects:
-        view, last = self.view, last_zxid(self.memory)
+        view = self.view
+        last = last_zxid(self.memory)
         match message:
             case m.CEpoch(epoch) if not view.has(sender):
                 return self._hear(sender, epoch)
@@ -315,7 +319,8 @@ class ZabReplica(BaseCore[object]):
             if view.best.zxid != last_zxid(self.memory):
                 self._change(m.Change(m.ZERO, view.best.history, view.best.snapshot))
             self.writes.append(CurrentEpoch(self.disk.accepted_epoch))
-            self.phase, view.best = ZabPhase.SYNCHRONIZATION, None
+            self.phase = ZabPhase.SYNCHRONIZATION
+            view.best = None
             view.promised.clear()
         return []
 
@@ -324,7 +329,8 @@ class ZabReplica(BaseCore[object]):
 
     def _propose_leader(self) -> Effects:
         """Send NEWLEADER to those that wait, once the leader has saved its epoch (l.2.1)."""
-        view, epoch = self.view, self.disk.current_epoch
+        view = self.view
+        epoch = self.disk.current_epoch
         if self.name not in view.acked:
             return []
         waiting = sorted(view.waiting.items())
@@ -346,7 +352,8 @@ class ZabReplica(BaseCore[object]):
         self.view.acked[sender] = zxid
         if not self.options.is_quorum(self.view.acked):
             return []
-        self.phase, last = ZabPhase.BROADCAST, last_zxid(self.memory)
+        self.phase = ZabPhase.BROADCAST
+        last = last_zxid(self.memory)
         commits = self._tell(self.view.acked, m.CommitLeader(last))
         return [*self._deliver(last), e.Ready(self.disk.current_epoch), *commits]
 

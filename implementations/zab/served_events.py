@@ -20,11 +20,13 @@ class ZabStepLogger:
 
     def __init__(self, replica: ZabReplica) -> None:
         self._replica = replica
-        self._saved, self._led = last_zxid(replica.disk.history), 0
+        self._saved = last_zxid(replica.disk.history)
+        self._led = 0
 
     def __call__(self, event: object, effects: Sequence[Any]) -> Iterator[Line]:
         """The lines for the step that the core has just taken."""
-        replica, disk = self._replica, self._replica.disk
+        replica = self._replica
+        disk = self._replica.disk
         last = last_zxid(disk.history)
         if type(event) is Start:
             yield {"event": "Start", "members": replica.options.members}
@@ -37,7 +39,8 @@ class ZabStepLogger:
                 yield _line("SaveProposal", record.zxid)
             elif last != self._saved:
                 yield _line("SaveHistory", last)
-        self._saved, proposed = last, last_zxid(replica.memory)
+        self._saved = last
+        proposed = last_zxid(replica.memory)
         if replica.leads and replica.phase is ZabPhase.SYNCHRONIZATION:
             if self._led != disk.accepted_epoch:
                 self._led = disk.accepted_epoch

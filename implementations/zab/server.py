@@ -186,11 +186,13 @@ class ZabServer(BaseCore[object]):
 
         With more than `max_outstanding` unsaved proposals, a quorum has gone on without it.
         """
-        options, most = self.replica.options, self.replica.options.max_outstanding
+        options = self.replica.options
+        most = self.replica.options.max_outstanding
         return most is not None and self.replica.unsaved > most * options.patience
 
     def _tick(self) -> Effects:
-        replica, options = self.replica, self.replica.options
+        replica = self.replica
+        options = self.replica.options
         effects: Effects = [SetTimer(ZabTimer.TICK)]
         for peer, link in list(self._links.items()):
             ends = link.silence >= options.patience or self._lags()

@@ -36,7 +36,8 @@ class ZabStore(TextKeyValue, MajorityService):
         if fixed := sorted({"applied", "members"} & node.options.keys()):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
         self.hosted = node.host(_ServedZab, flaws=self.flaws_of_core)
-        self.hosted.on_effect, self.hosted.admits = self._on_effect, self.admits
+        self.hosted.on_effect = self._on_effect
+        self.hosted.admits = self.admits
         self.replica = self.hosted.core.replica
         self.hosted.describe = ZabStepLogger(self.replica)
 

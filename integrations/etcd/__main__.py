@@ -23,7 +23,8 @@ def record(program: str, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with ThreadPoolExecutor(8) as pool, cluster(program) as members:
         for name, (claim, experiment) in EXPERIMENTS.items():
-            run, path = EtcdLockRecorder(members, name, pool), folder / f"{name}.ndjson"
+            run = EtcdLockRecorder(members, name, pool)
+            path = folder / f"{name}.ndjson"
             kept = experiment(run)
             path.write_text("".join(f"{json.dumps(line)}\n" for line in run.lines()), "utf-8")
             sys.stdout.write(f"{path}: {claim} {'kept' if kept else 'broken'}\n")
@@ -33,7 +34,8 @@ def main() -> None:
     """Run the command."""
     parser = argparse.ArgumentParser("python -m quorate.integrations.etcd", description=__doc__)
     parser.add_argument("folder", type=Path, help="the folder for the logs")
-    folder, program = parser.parse_args().folder, shutil.which("etcd")
+    folder = parser.parse_args().folder
+    program = shutil.which("etcd")
     if program is None:
         parser.error("etcd is not installed (Debian: etcd-server)")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))  # so that the members are stopped

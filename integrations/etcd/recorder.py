@@ -23,7 +23,9 @@ class EtcdLockRecorder:
 
     def __init__(self, members: list[EtcdMember], name: str, pool: Executor) -> None:
         """Give each client a lease. All keys begin with `name`."""
-        self._members, self._name, self._pool = members, name, pool
+        self._members = members
+        self._name = name
+        self._pool = pool
         leader = leader_of(members)
         self._call = next(one for one in members if one is not leader).call
         self._file = coded(f"{name}/file")
@@ -44,7 +46,8 @@ class EtcdLockRecorder:
     def ask(self, client: str) -> None:
         """Call Lock, and wait until the client is in etcd's queue."""
         self._renew()
-        name, lease = coded(f"{self._name}/lock"), self._leases[client]
+        name = coded(f"{self._name}/lock")
+        lease = self._leases[client]
         self._calls[client] = self._pool.submit(self._call, "lock/lock", name=name, lease=lease)
         self._log("Lock", client)
         next(_ for _ in attempts("a lock key") if client in self._read())
@@ -120,7 +123,8 @@ class EtcdLockRecorder:
             queue = self._queue_at(revision)
             for client in sorted({*queue} ^ {*self._queue}):
                 self._log("Queued" if client in queue else "Expired", client, queue=queue)
-            self._revision, self._queue = revision, queue
+            self._revision = revision
+            self._queue = queue
         return self._queue
 
     def _queue_at(self, revision: int) -> list[str]:

@@ -33,8 +33,10 @@ except ImportError:
 
 Last = Mapping[str, Sequence[Operation]]
 
-ACCOUNTS, BALANCE = 8, 100
-"""The accounts in each database, and the money that each begins with."""
+# The accounts in each database, and the money that each begins with.
+ACCOUNTS = 8
+BALANCE = 100
+
 TOTAL = 2 * ACCOUNTS * BALANCE
 
 _PASSWORD = secrets.token_hex(16)

@@ -18,7 +18,8 @@ from quorate.support.programs import scratch_folder
 
 
 def _submit(context: Any, given: Namespace, scratch: Path) -> None:
-    job, count = JOBS[given.job], given.partitions
+    job = JOBS[given.job]
+    count = given.partitions
 
     def read(file: int, split: int) -> Iterable[tuple[bytes, tuple[int, bytes]]]:
         return ((key, (file, value)) for key, value in job.mapped(given.files[file], split, count))

@@ -19,7 +19,8 @@ from . import wire
 class PySyncObjSession(sessions.ConnectedSession):
     """Servers of the library. They have the flaws that they have, whatever a trace switches on."""
 
-    connected, disconnected = library.Connected, library.Disconnected
+    connected = library.Connected
+    disconnected = library.Disconnected
     vocabulary = sessions.Vocabulary.of(
         library,
         spec=spec.PySyncObj,

@@ -26,7 +26,10 @@ from quorate.runtime.contract import ProtocolError, Received
 # In seconds, and so far apart that no run of events reaches the next by adding up: the time between
 # two ticks, the period of AppendEntries, an election timeout, and what never ends. Once a second a
 # journal notes the commit index: at every tick here.
-TICK, PERIOD, TIMEOUT, NEVER = 1.1, 1e4, 1e9, 1e15
+TICK = 1.1
+PERIOD = 1e4
+TIMEOUT = 1e9
+NEVER = 1e15
 
 # Bytes of a command in the log, about. A message ends with the entry that takes it to its limit,
 # which is 64 KiB by default; it is lowered here, as journals before 0.3.16 fail at long commands.
@@ -141,7 +144,8 @@ class SyncObjServer:
         """The results of clients' commands, as members of the library's `FAIL_REASON`."""
         self._now = _clock.now = 0.0
         self._wires = _RecordingTransport()
-        others, settings = [Node(one) for one in names if one != name], self._settings(batch)
+        others = [Node(one) for one in names if one != name]
+        settings = self._settings(batch)
         self._machine = _NoOpStateMachine(Node(name), others, settings, transport=self._wires)
         weakref.finalize(self, shutil.rmtree, self._folder, ignore_errors=True)
         self._end = weakref.finalize(self, self._machine.destroy)
@@ -179,7 +183,8 @@ class SyncObjServer:
         if isinstance(event, Killed):
             self._end()
         self._past.append(event)
-        sent, self._wires.sent = tuple(self._wires.sent), []
+        sent = tuple(self._wires.sent)
+        self._wires.sent = []
         return sent
 
     def successor(self) -> SyncObjServer:

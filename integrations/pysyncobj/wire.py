@@ -26,7 +26,8 @@ def image(sender: library.SyncObjServer, message: Mapping[str, Any]) -> Value:
         case {"serialized": (_, _, last), "term": term, "commit_index": known}:
             return spec.Snapshot(term, known - 1, sender.dumped - 1, last)
         case {"entries": new, "prevLogIdx": previous, "prevLogTerm": last}:
-            term, known = message["term"], message["commit_index"]
+            term = message["term"]
+            known = message["commit_index"]
             return spec.AppendEntries(term, known - 1, entries(new), previous - 1, last)
     raise LookupError(f"the spec has no such message: {message}")
 

@@ -9,7 +9,10 @@ import struct
 HOST = "127.0.0.1"
 _PATIENCE = 30
 _SESSION_MS = 600_000
-_CREATE, _GET, _SET, _ALL_PERMISSIONS = 1, 4, 5, 31
+_CREATE = 1
+_GET = 4
+_SET = 5
+_ALL_PERMISSIONS = 31
 
 
 def mode(port: int) -> str:

@@ -96,7 +96,9 @@ class _ServerLogParser:
             case ("election",):
                 self._voted = False
             case ("vote", zxid, epoch) if not self._voted:
-                self._voted, self._last, self._logged = True, int(zxid, 16), zxid
+                self._voted = True
+                self._last = int(zxid, 16)
+                self._logged = zxid
                 return {"event": "Looking", "zxid": zxid, "epoch": int(epoch, 16)}
             case ("elected", leader):
                 self._leader = int(leader)
@@ -121,7 +123,8 @@ class _ServerLogParser:
             case "PROPOSAL" if sync:
                 sync["proposals"].append(zxid)
             case "NEWLEADER" if sync:
-                self._sync, self._synced = None, {int(one, 16) for one in sync["proposals"]}
+                self._sync = None
+                self._synced = {int(one, 16) for one in sync["proposals"]}
                 return {"event": kind, "epoch": int(zxid, 16) >> 32, **sync}
             case "PROPOSAL" | "COMMIT" if not sync:
                 return {"event": kind, "zxid": zxid}

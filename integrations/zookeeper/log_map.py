@@ -121,7 +121,8 @@ def _position(text: str, latest: float = inf) -> Line:
 
 
 def _ending(text: str, latest: float = inf) -> Line:
-    zxid, last = _zxid(text), {"last": {"zxid": _position(text, latest)}}
+    zxid = _zxid(text)
+    last = {"last": {"zxid": _position(text, latest)}}
     return last if zxid["counter"] or zxid["epoch"] > latest else {"any_of": [[], last]}
 
 

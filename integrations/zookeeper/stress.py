@@ -8,7 +8,9 @@ from quorate.support.errors import UsageError
 from . import client
 from .ensemble import command_of, configure, missing
 
-_NO_NODE, _BAD_VERSION, _NODE_EXISTS = -101, -103, -110
+_NO_NODE = -101
+_BAD_VERSION = -103
+_NODE_EXISTS = -110
 
 
 def command(node: NodeClusterView) -> list[str]:

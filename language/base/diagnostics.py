@@ -91,7 +91,9 @@ class UnusableSpec(UsageError):
         self, message: str, code: Code, owner: type | None, member: str | None = None
     ) -> None:
         super().__init__(message)
-        self.code, self.owner, self.member = code, owner, member
+        self.code = code
+        self.owner = owner
+        self.member = member
 
     def __reduce__(self) -> tuple[object, ...]:  # Another process may not know the class.
         return type(self), (str(self), self.code, None)

@@ -39,8 +39,11 @@ class ExtensionHook(Generic[P, R]):
         when: Callable[..., object] | None,
         optional: bool,
     ) -> None:
-        self.extension, self._default, self._optional = extension, default, optional
-        self._when, self._tested = when, when.__code__.co_argcount if when else 0
+        self.extension = extension
+        self._default = default
+        self._optional = optional
+        self._when = when
+        self._tested = when.__code__.co_argcount if when else 0
         self.implementation: Callable[P, R] | None = None
 
     def register(self, implementation: Callable[P, R]) -> Callable[P, R]:

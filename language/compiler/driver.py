@@ -138,7 +138,8 @@ class PassManager:
         """Translate a unit; None where there was an error, which is noted unless `quietly`."""
         numbers = (name for name, one in self.shape.parameters.items() if isinstance(one, int))
         self.sources.variables = (*self.shape.variables, *numbers)
-        self.sources.helpers, self.sources.spec = self.helpers, self.shape.spec
+        self.sources.helpers = self.helpers
+        self.sources.spec = self.shape.spec
         unit = CompileUnit(self.ruled_out)
         result, sink = self._built(unit, build)
         if unit.is_step and sink.all() and not unit.too_large and load("addresses"):
@@ -146,7 +147,9 @@ class PassManager:
             again.lost = {error.span for error in sink.all()}
             other, left = self._built(again, build)
             if _is_further(again, set(left.all()), set(sink.all())):
-                unit, result, sink = again, other, left
+                unit = again
+                result = other
+                sink = left
         self.is_partial = bool(sink.all())
         if not quietly:
             self.sink.extend(sink)
@@ -202,12 +205,15 @@ def _round(unit: CompileUnit, build: Build[R]) -> tuple[R | None, DiagnosticSink
     """Walk a unit to its end. What was built, and the errors."""
     for _ in range(RESTARTS):
         unit.begin()
-        result, sink = None, DiagnosticSink()
+        result = None
+        sink = DiagnosticSink()
         try:
             with _refusing(unit, sink):
                 result = build(unit, sink)
         except Retranslate:
-            unit.types, unit.hints, unit.followed = {}, {}, {}
+            unit.types = {}
+            unit.hints = {}
+            unit.followed = {}
         else:
             return result, sink
     sink = DiagnosticSink()
@@ -225,7 +231,8 @@ def _refusing(unit: CompileUnit, sink: DiagnosticSink) -> Iterator[None]:
     except InliningOverflow as error:
         message, span = error.args
         sink.error(Code.SIZE, message, span, "call a helper in one place, in a loop if need be")
-        unit.too_large, unit.grown = True, []  # no further round
+        unit.too_large = True
+        unit.grown = []  # no further round
     except MissingExtension as error:
         sink.error(Code.SUBSET, f"this needs the compiler's extension `{error}`", unit.place)
     except RecursionError:

@@ -25,7 +25,8 @@ class RefinementTracker:
     """One refinement of a machine, which has to be entered. Its methods raise `Trapped`."""
 
     def __init__(self, machine: _MappedMachine, name: str) -> None:
-        self._machine, self._name = machine, name
+        self._machine = machine
+        self._name = name
         self._next: dict[Snapshot | None, dict[State, set[Snapshot]]] = {}
         self._images: dict[tuple[Image | None, Snapshot], Image] = {}
 
@@ -33,7 +34,8 @@ class RefinementTracker:
         """The image after a step to a state or, without `before`, of an initial state."""
         abstract, mapped = self._machine.abstract(self._name, state)
         if (before, mapped) not in self._images:
-            values, found = abstract.objects.state(mapped), set[Snapshot]()
+            values = abstract.objects.state(mapped)
+            found = set[Snapshot]()
             todo: list[Snapshot | None] = [None] if before is None else list(before)
             found.update(one for one in before or () if abstract.objects.state(one) == values)
             while todo:

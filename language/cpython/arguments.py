@@ -80,7 +80,9 @@ class ArgumentEnumerator:
     """The bindings of one action. They include all for which it is enabled, or fails."""
 
     def __init__(self, rule: ActionRule, objects: StateRestorer, attempt: Attempt) -> None:
-        self._rule, self._objects, self._attempt = rule, objects, attempt
+        self._rule = rule
+        self._objects = objects
+        self._attempt = attempt
         self._names = list(rule.parameters)
         self._all: dict[DeclaredType, list[FrozenObject]] = {}
         self._ranks: dict[FrozenObject, tuple[object, ...]] = {}

@@ -64,15 +64,19 @@ class ChoiceScript(StepContext):
 
     def rewind(self) -> None:
         """Forget the script."""
-        self.script, self.sizes, self.chosen = [], [], []
+        self.script = []
+        self.sizes = []
+        self.chosen = []
 
     def advance(self) -> bool:
         """Move to the next script; False after the last."""
-        script, sizes = self.script, self.sizes
+        script = self.script
+        sizes = self.sizes
         del script[len(sizes) :]
         while script and script[-1] + 1 == sizes[len(script) - 1]:
             script.pop()
         if script:
             script[-1] += 1
-        self.sizes, self.chosen = [], []
+        self.sizes = []
+        self.chosen = []
         return bool(script)

@@ -36,7 +36,9 @@ class StateCollectionCopies:
     def __init__(
         self, own: dict[str, Any], declared: Mapping[str, DeclaredType], restored: Mapping[int, Any]
     ) -> None:
-        self._own, self._declared, self._restored = own, declared, restored
+        self._own = own
+        self._declared = declared
+        self._restored = restored
         self._places: dict[tuple[int, int], tuple[object, ...]] = {}
         """By the `id` of a holder and of its item: the item's key, and both objects."""
         self._before = self._places
@@ -69,7 +71,9 @@ class StateCollectionCopies:
 
     def settle(self, *, first: bool = False) -> None:
         """Copy the values that have arrived since the last time."""
-        self._before, self._places, self._seen = self._places, {}, set()
+        self._before = self._places
+        self._places = {}
+        self._seen = set()
         self._loaded = len(self._own)
         for name, declared in self._declared.items():
             if name in self._own and not isinstance(value := self._own[name], LIBRARY):

@@ -117,12 +117,14 @@ def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
         finally:
             _this_thread.watched.pop()
         return
-    last, ticks = None, 0
+    last = None
+    ticks = 0
 
     def check_stuck(*_: object) -> None:
         nonlocal last, ticks
         now = under_way()
-        last, ticks = now, ticks + 1 if now is not None and now == last else 0
+        ticks = ticks + 1 if now is not None and now == last else 0
+        last = now
         if ticks * _TICK >= PATIENCE:
             raise NonTerminatingStep
 

@@ -75,7 +75,8 @@ class AnnotationReader:
         return self._read(annotation, self._variables.get(owner or object, {}))
 
     def _read(self, hint: Any, known: Variables) -> DeclaredType:
-        origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
+        origin = typing.get_origin(hint) or hint
+        arguments = typing.get_args(hint)
         if isinstance(hint, typing.TypeVar):
             return self._read(known.get(hint, without_aliases(hint.__bound__ or Any)), {})
         if isinstance(hint, typing.NewType):

@@ -45,9 +45,11 @@ _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy
 class SetIterationOrderRunner:
     """Runs code with its sets in a given order. `rank` is the canonical order of elements."""
 
-    contains, getter = staticmethod(contains), staticmethod(getter)
+    contains = staticmethod(contains)
+    getter = staticmethod(getter)
 
-    seen, caught = staticmethod(seen), staticmethod(caught)
+    seen = staticmethod(seen)
+    caught = staticmethod(caught)
 
     def __init__(self, reach: ReachableCode, rank: Callable[[Any], Any]) -> None:
         self._reach = reach
@@ -88,7 +90,9 @@ class SetIterationOrderRunner:
     @contextlib.contextmanager
     def trying(self, turn: int = 0) -> Iterator[None]:
         """Within it, the copy runs. Each `turn` gives the sets another order."""
-        self._turn, self.longest, self.period = turn, 0, 1
+        self._turn = turn
+        self.longest = 0
+        self.period = 1
         for function, _, copy in self._copies:
             function.__code__ = copy
         for cell, maker in self._factories:
@@ -152,14 +156,16 @@ class SetIterationOrderRunner:
         found = list(items)
         if len(found) > 1:
             if len(found) > self.longest:
-                frame, self.longest = sys._getframe(2), len(found)
+                frame = sys._getframe(2)
+                self.longest = len(found)
                 _, self.line = original_line(frame.f_code.co_filename, frame.f_lineno)
             found.sort(key=self._rank)
         if len(found) <= PERMUTED:
             orders = list(permutations(found))
             self.period = math.lcm(self.period, len(orders))
             return list(orders[self._turn % len(orders)])
-        at, self.period = self._turn % len(found), math.lcm(self.period, len(found))
+        at = self._turn % len(found)
+        self.period = math.lcm(self.period, len(found))
         return found[::-1] if self._turn < 0 else found[at:] + found[:at]
 
     def _stand_in(self, base: Any) -> type:

@@ -129,7 +129,10 @@ class WatchedSet(SetVariableValue):
     def __init__(
         self, plain: SetVariableValue, place: int, note: Callable[[int, object], None]
     ) -> None:
-        self.home, self.elements, self.place, self.note = plain.home, plain._items, place, note
+        self.home = plain.home
+        self.elements = plain._items
+        self.place = place
+        self.note = note
         note(place, SetQuestion.DECLARATION)
 
     @property

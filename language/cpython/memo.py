@@ -38,7 +38,8 @@ class ReadSet:
     """The parts of a state that a method has used in all its runs, in that order."""
 
     def __init__(self, store: SnapshotStore, *, instances: bool) -> None:
-        self._store, self._instances = store, instances
+        self._store = store
+        self._instances = instances
         self.parts: dict[Read, None] = {}
         self.whole: set[int] = set()
         """The variables on all of which the method depends."""
@@ -49,18 +50,21 @@ class ReadSet:
 
     def clear(self, *, fine: bool = False) -> None:
         """Begin anew. Without `fine`, every variable that is used counts as a whole."""
-        self.parts, self.whole = {}, set()
+        self.parts = {}
+        self.whole = set()
         # Threads would take away each other's hooks.
         self._fine = fine and threading.current_thread() is threading.main_thread()
 
     def taken(self) -> Iterable[Read]:
         """End the watch, and return the parts."""
-        self._fine, self._unused = False, {}
+        self._fine = False
+        self._unused = {}
         return self.parts
 
     def __enter__(self) -> None:
         """Watch one run, unless `require_alive` will look at its objects."""
-        self._running, self._unused = self._fine and not self._store.has_weak, {}
+        self._running = self._fine and not self._store.has_weak
+        self._unused = {}
 
     def __exit__(self, *_: object) -> None:
         self._running = False
@@ -164,7 +168,9 @@ def _is_at(one: object, path: Path, value: Any, old: FrozenObject, new: FrozenOb
             return False
         if new.cls is dict and new.parts[place - 1] is not old.parts[place - 1]:
             return False
-        value, old, new = _part_of(value, new, place), old.parts[place], new.parts[place]
+        value = _part_of(value, new, place)
+        old = old.parts[place]
+        new = new.parts[place]
     return value is one and new is old
 
 
@@ -213,12 +219,14 @@ class MemoByReadSet:
     def put(self, method: Hashable, state: Snapshot, reads: Iterable[Read], result: object) -> None:
         """Keep a result, which is no list. The way to it tests all `reads`, and maybe more."""
         if self._size >= MOST:
-            self._trees, self._size = {}, 0
+            self._trees = {}
+            self._size = 0
         left: dict[Read, None] = {}
         for at, asked in reads:
             is_all = asked is SetQuestion.WHOLE and state[at].shell is state[at]
             left[at, () if is_all else asked] = None
-        table, key = self._trees, method
+        table = self._trees
+        key = method
         while type(node := table.get(key)) is list or left:
             if type(node) is not list:
                 node = table[key] = [{}, *next(iter(left))]

@@ -67,7 +67,8 @@ class StateRestorer:
     """
 
     def __init__(self, program: SpecProgram, reach: ReachableCode) -> None:
-        self.program, self.reach = program, reach
+        self.program = program
+        self.reach = reach
         self._names = list(program.variables)
         self._declared = {*self._names, *program.parameters, THAWING, "_Spec__shape"}
         self._shown = [self._names.index(name) for name in program.names]
@@ -137,7 +138,8 @@ class StateRestorer:
         live = object.__new__(self.cls)
         thawing = self._thawing = SnapshotReader(snapshot, live, sets)
         self._attributes(live)[THAWING] = thawing
-        thawing.read, thawing.offset = self.read.restored, offset
+        thawing.read = self.read.restored
+        thawing.offset = offset
         if self.is_linked(snapshot):  # A change through one variable may show in another.
             self.complete(live)
         return live, thawing
@@ -152,7 +154,8 @@ class StateRestorer:
 
     def snapshot(self, live: Any) -> Snapshot:
         """The state of an object. Raises `Trapped` if it is outside the declared bounds."""
-        own, read = self._attributes(live), self.read
+        own = self._attributes(live)
+        read = self.read
         if not own.keys() <= self._declared:
             name = min(own.keys() - self._declared)
             raise AttributeError(f"{type(live).__name__}.{name} cannot be set: it is not declared")
@@ -163,7 +166,8 @@ class StateRestorer:
         if fresh := [at for at in fresh if (at, ()) in read.parts or at in read.whole]:
             for name in filter(own.__contains__, (self._names[at] for at in fresh)):
                 own[name] = self.program.stored(name, own[name])
-            found, given = self._frozen(live, own), found
+            given = found
+            found = self._frozen(live, own)
             self.converts |= found != given
             for at in fresh:
                 if not found[at].linked:
@@ -175,7 +179,8 @@ class StateRestorer:
         return found
 
     def _frozen(self, live: Any, own: dict[str, Any]) -> Snapshot:
-        store, thawing = self.store, own.get(THAWING)
+        store = self.store
+        thawing = own.get(THAWING)
         found = list(thawing.snapshot) if thawing else [self._unset] * len(self._names)
         store.begin(live)
         for at, name in enumerate(self._names):
@@ -256,7 +261,8 @@ class StateRestorer:
         return self._ranks.get(frozen) or self._ranks.setdefault(frozen, self._rank(value))
 
     def _rank(self, value: object) -> tuple[object, ...]:
-        view, places = self.view(value), self._places(value)
+        view = self.view(value)
+        places = self._places(value)
         try:
             return 0, order_key(view), places
         except TypeError:

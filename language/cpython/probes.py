@@ -28,7 +28,8 @@ class ProbeRangeSplit(BaseException):
     """A probe was compared with a number: ints below `at` and the others take separate ways."""
 
     def __init__(self, probe: ParameterProbe, at: float) -> None:
-        self.probe, self.at = probe, at
+        self.probe = probe
+        self.at = at
 
 
 class ProbeValueNeeded(BaseException):
@@ -103,7 +104,9 @@ def _is_below(probe: ParameterProbe, other: Any, more: int) -> bool:
         theirs = other._span
     if probe._span is None or theirs is None:
         _needed()
-    (low, high), (least, most) = probe._span, (theirs[0] + more, theirs[1] + more)
+    low, high = probe._span
+    least = theirs[0] + more
+    most = theirs[1] + more
     if high < least or low >= most:
         return bool(high < least)
     if high >= most and math.isfinite(most):

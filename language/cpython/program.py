@@ -108,11 +108,13 @@ class SpecProgram:
             raise DeclarationError(str(error), error.found.owner, error.found.name) from None
 
     def _variable(self, one: DeclaredAttribute) -> SpecVariable:
-        durability, hint = Durability.PLAIN, one.annotation
+        durability = Durability.PLAIN
+        hint = one.annotation
         with _blaming(one.owner, one.name):
             value = self._evaluated(one.value)
             if isinstance(value, InitialValue):
-                value, durability = value.value, value.durability
+                durability = value.durability
+                value = value.value
             if hint is not MISSING and inspect.isroutine(value) and not callable(hint):
                 raise TypeError("it is declared as a variable and as a method")
             untyped = (isinstance(part, UniformMap | EmptyCollection) for part in parts_of(value))
@@ -198,7 +200,9 @@ class SpecProgram:
                 value = value.default if made is dataclasses.MISSING else made()
             if value is not MISSING and value is not dataclasses.MISSING:
                 given[one.name] = value
-        store, frozen, found = self._constants.copy(), [], {}
+        store = self._constants.copy()
+        frozen = []
+        found = {}
         store.begin(self)
         for at, (name, value) in enumerate(given.items()):
             with _blaming(self.variables[name].owner, name):
@@ -331,7 +335,8 @@ def _is_declared(value: object) -> bool:
 
 def _own_attributes(function: Any) -> Iterator[tuple[str, SourceSpan]]:
     """The names in `self.name = ...`, with their places."""
-    own, before = function.__code__.co_varnames[:1], None
+    own = function.__code__.co_varnames[:1]
+    before = None
     stores = dis.opmap["STORE_ATTR"] in function.__code__.co_code[::2]
     for step in dis.get_instructions(function) if stores else ():
         loaded = before if not isinstance(before, tuple) else before[-1]

@@ -80,7 +80,8 @@ class SpecRules:
                 made[name] = make(name, value, owner)
             except BadReferenceError as mistake:
                 message, advice = mistake.args
-                owner, place = owner or self._program.spec, name if owner else None
+                place = name if owner else None
+                owner = owner or self._program.spec
                 self._errors.append(DeclarationError(f"{name}: {message}", owner, place, advice))
         return made
 
@@ -99,7 +100,8 @@ class SpecRules:
         if not given or any(one.kind > one.POSITIONAL_OR_KEYWORD for one in given):
             advice = "write `self` first, and then plain names with types"
             raise BadReferenceError("this kind of parameter has no values to try", advice)
-        found, inner = {}, {**vars(owner or object), **type_parameters(written, owner)}
+        found = {}
+        inner = {**vars(owner or object), **type_parameters(written, owner)}
         for one in given[1:]:
             try:
                 hint = evaluated(one.annotation, written.__globals__, inner)
@@ -116,7 +118,8 @@ class SpecRules:
         return function
 
     def _claim(self, name: str, function: Function, owner: type | None) -> PropertyRule:
-        mark, spec = mark_of(function), self._program.spec
+        mark = mark_of(function)
+        spec = self._program.spec
         assert mark is not None
         assert isinstance(mark.kind, PropertyKind)
         if not mark.kind.of_runs:

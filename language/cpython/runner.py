@@ -50,7 +50,8 @@ class SpecCodeRunner:
     ):
         if sys.flags.optimize:
             raise UsageError("`python -O` removes the assertions of a spec: run without it")
-        self.program, self.ordering = program, ordering
+        self.program = program
+        self.ordering = ordering
         self.rules = SpecRules(program, added)
         self.reach = ReachableCode(program.spec, added.values()) if added else program.reach
         self.objects = StateRestorer(program, self.reach)
@@ -131,8 +132,10 @@ class SpecCodeRunner:
 
     def sees_order(self, work: Callable[[], object]) -> bool:
         """True if some work with this machine runs over a set that has several elements."""
-        outer, self.objects.trials.line = (self.ordering, self.remembering), 0
-        self.ordering, self.remembering = True, False
+        outer = (self.ordering, self.remembering)
+        self.objects.trials.line = 0
+        self.ordering = True
+        self.remembering = False
         try:
             with contextlib.suppress(Trapped):
                 work()

@@ -71,7 +71,8 @@ class CPythonSemantics:
 
     def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
         """The transitions of one action, and True if some step of it ends at a bound."""
-        rules, cuts = [self.machine.rules.actions[action_name]], list[PrunedStep]()
+        rules = [self.machine.rules.actions[action_name]]
+        cuts = list[PrunedStep]()
         with self._entered():
             steps = self.machine.steps(self._snapshot(state), rules, cuts, self._lifted)
             return self._transitions(steps), bool(cuts)
@@ -149,7 +150,8 @@ class CPythonSemantics:
 
     def refines(self, refinement_name: str, states: Sequence[State]) -> list[bool | Trap]:
         """For each state of a run, True if the abstract spec can follow the step to it."""
-        abstraction, found = RefinementTracker(self.machine, refinement_name), list[bool | Trap]()
+        abstraction = RefinementTracker(self.machine, refinement_name)
+        found = list[bool | Trap]()
         image: Image | None = None
         with self._entered():
             for state in states:

@@ -109,11 +109,13 @@ class SnapshotReader:
     def variable(self, index: int) -> Any:
         """The value that a variable has in the snapshot."""
         if index not in self.objects:
-            frozen, outer = self.snapshot[index], self.made
+            frozen = self.snapshot[index]
+            outer = self.made
             self.made = self.objects[index] = []
             value = self.one(frozen)
             value = self.read(index + self.offset, frozen, value) if self.read else value
-            self.values[index], self.made = value, outer
+            self.values[index] = value
+            self.made = outer
             while self.later:
                 _fill(*self.later.pop(0))
         return self.values.get(index)
@@ -173,18 +175,24 @@ class SnapshotStore:
     def copy(self) -> SnapshotStore:
         """Another store, which knows the constants and objects that this one knows."""
         made = copy.copy(self)
-        made._table, made._by_id, made.linked = {**self._table}, {**self._by_id}, {*self.linked}
+        made._table = {**self._table}
+        made._by_id = {**self._by_id}
+        made.linked = {*self.linked}
         made._shells = {**self._shells}
         return made
 
     def begin(self, live: object, places: Places | None = None) -> None:
         """Start on the objects of a spec."""
-        self._live, self._places, self._scopes = live, places or {}, set()
+        self._live = live
+        self._places = places or {}
+        self._scopes = set()
 
     def variable(self, index: int, value: object) -> FrozenObject:
         """Freeze a variable, after those that come before it."""
         self._places = None if self.apart else self._places
-        self._index, self._count, self._whole = index, 0, value
+        self._index = index
+        self._count = 0
+        self._whole = value
         try:
             return self._by_id.get(id(value)) or self._frozen(value)
         except RecursionError:
@@ -219,7 +227,10 @@ class SnapshotStore:
 
     def _of_plain(self, value: Any, cls: type, head: tuple[Any, ...]) -> FrozenObject | None:
         """The short way for a class that `is_plain`; None for an object that is shared."""
-        places, key, (kind, _, identity), items = self._places, id(value), head, value
+        places = self._places
+        key = id(value)
+        kind, _, identity = head
+        items = value
         if places is None or key in places or key in self._scopes:
             return None
         if kind is object:
@@ -227,7 +238,8 @@ class SnapshotStore:
             if id(own) in places or id(own) in self._by_id or value is self._live:
                 return None
             self._scopes.add(id(own))
-            head, items = (*head, *own), own.values()
+            head = (*head, *own)
+            items = own.values()
         if identity:
             places[key] = value, self._index, self._count
             self._count += 1
@@ -244,7 +256,8 @@ class SnapshotStore:
         cls = self._same.get(cls, cls)
         value = self._same.get(value, value) if cls is type else value
         if cls is Text:
-            cls, value = str, str(value)
+            cls = str
+            value = str(value)
         kind = kind_of(cls)
         if base := open_base(cls):
             kind = object if base is object else None
@@ -287,8 +300,10 @@ class SnapshotStore:
 
     def _of_library(self, cls: type, value: Any) -> FrozenObject:
         self.holds_library |= value is not self._whole and self._places is not None
-        home, items = getattr(value, "home", None), value._items
-        places, self._places = self._places, None
+        home = getattr(value, "home", None)
+        items = value._items
+        places = self._places
+        self._places = None
         try:
             parts = self._all(items.values() if isinstance(value, Map) else items)
         finally:
@@ -303,7 +318,8 @@ class SnapshotStore:
 
     def _of_function(self, value: types.FunctionType) -> FrozenObject:
         """A closure. Its cells come before their contents, which may lead back to it."""
-        cells, code = value.__closure__ or (), self._same.get(value.__code__, value.__code__)
+        cells = value.__closure__ or ()
+        code = self._same.get(value.__code__, value.__code__)
         scope = self._atom(id(value.__globals__), value.__globals__)
         marks = self._all(cells)
         own = (_content(cell) for cell, mark in zip(cells, marks, strict=True) if not mark.linked)
@@ -313,7 +329,8 @@ class SnapshotStore:
     def _of_python(self, kind: Any, cls: type, value: Any, *, identity: bool) -> FrozenObject:
         extra: object = None
         if kind in (list, tuple, deque):
-            items, extra = [*kind.__iter__(value)], getattr(value, "maxlen", None)
+            items = [*kind.__iter__(value)]
+            extra = getattr(value, "maxlen", None)
         elif kind in (dict, defaultdict, OrderedDict):
             items = [value.default_factory] if kind is defaultdict else []
             items += [one for pair in kind.items(value) for one in pair]
@@ -338,14 +355,16 @@ class SnapshotStore:
         found = self._table.get((_python, cls, head, parts))
         if found is not None and (found.thaw is _copied or found.fixed):
             return found
-        made, (kind, _, identity, *names) = self._made(_python, cls, head, parts), head
+        made = self._made(_python, cls, head, parts)
+        kind, _, identity, *names = head
         if value is not None and made.value is None and issubclass(kind, set | frozenset | dict):
             _require_hashes(kind, value)
         made.unordered |= kind in (set, frozenset) and len(parts) - len(names) > 1
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
         immutable = not (identity or open_base(cls))
         if immutable and not made.fixed and all(part.fixed for part in parts):
-            made.fixed, made.value = True, _python(made, SnapshotReader((), None, None))
+            made.value = _python(made, SnapshotReader((), None, None))
+            made.fixed = True
             self._by_id[id(made.value)] = made
         elif identity and not made.linked and "__dict__" not in names and _can_be_copied(made):
             made.thaw = _copied
@@ -362,7 +381,8 @@ class SnapshotStore:
         def rank(one: object) -> int:
             if known := self._by_id.get(id(one)):
                 return known.number
-            self._places, self._count = None if saved[0] is None else dict(saved[0]), saved[1]
+            self._places = None if saved[0] is None else dict(saved[0])
+            self._count = saved[1]
             return self._frozen(one).number
 
         if len(items) > 1:
@@ -416,7 +436,8 @@ class SnapshotStore:
         found = self._table.get(key)
         if found is None:
             found = self._table[key] = self._new(_python, None, None, ())
-            found.fixed, found.value = True, value
+            found.fixed = True
+            found.value = value
             self._by_id[id(value)] = found
         return found
 
@@ -430,14 +451,23 @@ class SnapshotStore:
         self, thaw: Thaw, cls: Any, head: Any, parts: tuple[FrozenObject, ...]
     ) -> FrozenObject:
         made = FrozenObject()
-        made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts
+        made.thaw = thaw
+        made.cls = cls
+        made.head = head
+        made.parts = parts
         made.fixed = made.is_instance = False
-        made.shell, made.number, made.template = made, len(self._table), None
-        linked, unordered, fixed = thaw is _shared or thaw is _the_spec, False, True
+        made.shell = made
+        made.number = len(self._table)
+        made.template = None
+        linked = thaw is _shared or thaw is _the_spec
+        unordered = False
+        fixed = True
         for one in parts:
-            linked, unordered = linked or one.linked, unordered or one.unordered
+            linked = linked or one.linked
+            unordered = unordered or one.unordered
             fixed = fixed and one.fixed
-        made.linked, made.unordered = linked, unordered
+        made.linked = linked
+        made.unordered = unordered
         if linked:
             self.linked.add(made)
         # The parts themselves, if they are immutable: see `SnapshotReader.all`.
@@ -455,7 +485,8 @@ def _require_hashes(kind: Any, value: Any) -> None:
 
 def _can_be_copied(frozen: FrozenObject) -> bool:
     """True for a plain object, unless a key can change or a trial has to make an immutable part."""
-    cls, parts = frozen.cls, frozen.parts
+    cls = frozen.cls
+    parts = frozen.parts
     if not is_plain(cls) or (frozen.unordered and any(p.fixed and p.unordered for p in parts)):
         return False
     keys = parts[::2] if cls is dict else parts if cls is set else ()
@@ -463,10 +494,12 @@ def _can_be_copied(frozen: FrozenObject) -> bool:
 
 
 def _prepare(frozen: FrozenObject) -> None:
-    cls, parts = frozen.cls, frozen.parts
+    cls = frozen.cls
+    parts = frozen.parts
     keys = range(len(parts)) if cls in (list, set) else frozen.head[3:]
     if cls is dict:
-        keys, parts = [one.value for one in parts[::2]], parts[1::2]
+        keys = [one.value for one in parts[::2]]
+        parts = parts[1::2]
     values = [one.value if one.fixed else None for one in parts]
     frozen.inner = tuple([pair for pair in zip(keys, parts, strict=True) if not pair[1].fixed])
     frozen.template = values if cls in (list, set) else dict(zip(keys, values, strict=True))
@@ -493,7 +526,8 @@ def _copied(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
 
 
 def _python(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
-    (kind, extra, identity, *names), cls = frozen.head, frozen.cls
+    kind, extra, identity, *names = frozen.head
+    cls = frozen.cls
     cls = thawing.sets.get(cls, cls) if thawing.sets else cls
     if kind in (tuple, frozenset):
         parts = thawing.all(frozen)
@@ -529,7 +563,8 @@ def _fill(kind: Any, made: Any, items: Sequence[Any], extra: Any) -> None:
 
 
 def _called(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
-    made, at = thawing.made, len(thawing.made)
+    made = thawing.made
+    at = len(thawing.made)
     if mutable := frozen.head:
         made.append(None)
     maker, *arguments = thawing.all(frozen)
@@ -556,7 +591,9 @@ def _content(cell: types.CellType) -> tuple[object, ...]:
 
 
 def _function(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
-    count, objects, at = len(frozen.cls.co_freevars), thawing.made, len(thawing.made)
+    count = len(frozen.cls.co_freevars)
+    objects = thawing.made
+    at = len(thawing.made)
     objects.append(None)
     cells = tuple(map(thawing.one, frozen.parts[:count]))
     made = objects[at] = types.FunctionType(frozen.cls, frozen.head.value, None, None, cells)
@@ -602,7 +639,8 @@ def _exception(base: Any, cls: type, arguments: Any, own: Any, cause: Any, conte
     made = base.__new__(cls, *arguments)
     base.__init__(made, *arguments)
     vars(made).update(own)
-    made.__cause__, made.__context__ = cause, context
+    made.__cause__ = cause
+    made.__context__ = context
     return made
 
 
@@ -632,7 +670,8 @@ def _the_spec(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
 
 def _inside(frozen: FrozenObject, thawing: SnapshotReader) -> Sequence[Any]:
     """The parts of a collection of the library. They have no position, as nothing shares them."""
-    outer, thawing.made = thawing.made, []
+    outer = thawing.made
+    thawing.made = []
     parts = thawing.all(frozen)
     thawing.made = outer
     return parts

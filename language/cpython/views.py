@@ -176,7 +176,8 @@ def _is_plain(value: object) -> bool:
 
 def _depths(top: object) -> dict[int, int]:
     """The least depth of each object below one, by `id`."""
-    found, todo = {id(top): 0}, [top]
+    found = {id(top): 0}
+    todo = [top]
     for one in todo:
         parts: Iterable[object] = ()
         if isinstance(one, Mapping | Map):

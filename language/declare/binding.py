@@ -49,7 +49,8 @@ def _default(attribute: DeclaredAttribute) -> Any:
 
 
 def _checked(attribute: DeclaredAttribute, value: Any) -> Any:
-    name, annotation = attribute.name, attribute.annotation
+    name = attribute.name
+    annotation = attribute.annotation
     if node_class_of(annotation) is not None:
         if isinstance(value, Nodes):
             return value
@@ -118,7 +119,8 @@ def _sort(
     sets: list[DeclaredAttribute], values: Mapping[str, Any], is_ordered: Callable[[str], bool]
 ) -> NodeSort:
     """The sort of the node sets with members of one class. Their order tells several apart."""
-    last, given = sets[-1], [values[one.name] for one in sets]
+    last = sets[-1]
+    given = [values[one.name] for one in sets]
     advice = "give each set its own class: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
     if passed := [one for one in given if isinstance(one, Nodes)]:
         sort = passed[0].sort

@@ -66,5 +66,6 @@ def is_other_source(source: Callable[[], object], kind: str) -> bool:
 
 def has_other_method(receiver: Any, cls: type, name: str) -> bool:
     """True if an object's method is not that of a class."""
-    own, declared = getattr(receiver, name), getattr(cls, name)
+    own = getattr(receiver, name)
+    declared = getattr(cls, name)
     return getattr(own, "__func__", own) is not getattr(declared, "__func__", declared)

@@ -225,7 +225,8 @@ def _misuse(values: Mapping[str, Any], node: ast.stmt, read: set[str]) -> str:
 def advice_at(path: str, line: int) -> str:
     """Advice for a line of a class body that has failed, if it uses a parameter."""
     found = _class_at(path, line)
-    own, parameters = list[str](), False
+    own = list[str]()
+    parameters = False
     for node in found.body if found else ():
         if isinstance(node, ast.AnnAssign | ast.Assign):
             name = ast.unparse(node.target if isinstance(node, ast.AnnAssign) else node.targets[0])

@@ -326,7 +326,8 @@ _thread = _CurrentStep()
 @contextlib.contextmanager
 def running(run: StepContext) -> Iterator[None]:
     """Within it, `require`, `choose` and the bounds of records belong to this run."""
-    outer, _thread.run = _thread.run, run
+    outer = _thread.run
+    _thread.run = run
     try:
         yield
     finally:

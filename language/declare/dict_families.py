@@ -21,7 +21,8 @@ def family_of(value: object) -> tuple[str, Any]:
     if not isinstance(value, defaultdict) or value.default_factory is None:
         return "dict", None
     try:
-        default, again = value.default_factory(), value.default_factory()
+        default = value.default_factory()
+        again = value.default_factory()
     except Exception as error:  # noqa: BLE001 - whatever the factory raises
         raise AnnotationError(f"the default cannot be made: {error}") from None
     admit_as_record(type(default))

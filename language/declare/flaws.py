@@ -155,7 +155,8 @@ def _import(source: Path, spec: ModuleType, stem: str) -> ModuleType:
     assert found is not None
     assert found.loader is not None
     module = sys.modules[name] = importlib.util.module_from_spec(found)
-    other, sys.modules[stem] = sys.modules.get(stem, spec), spec
+    other = sys.modules.get(stem, spec)
+    sys.modules[stem] = spec
     try:
         found.loader.exec_module(module)
     except BaseException:

@@ -191,7 +191,8 @@ def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Decl
         for name in ignored + ["__init__"] * bool(_own_init(owner)):
             message = f"{name} would be ignored: {owner.__name__} does not derive from Spec"
             errors.append(DeclarationError(message, owner, name, f"write {owner.__name__}(Spec)"))
-    specs, expansion = list(filter(_is_spec, spec.__mro__)), expansion_of(spec)
+    specs = list(filter(_is_spec, spec.__mro__))
+    expansion = expansion_of(spec)
     errors += [DeclarationError(one.message, spec, None, one.advice) for one in expansion.errors]
     for name in sorted(names, key=lambda name: name != CONSTRUCTOR):
         defined = [o for o in specs if name in o.__dict__]

@@ -50,7 +50,8 @@ class NamedMixin:
     """A part in the body of a spec class. `members` are the names that its mixin declares."""
 
     def __init__(self, given: Any) -> None:
-        self.mixin, self.arguments = typing.get_origin(given) or given, typing.get_args(given)
+        self.mixin = typing.get_origin(given) or given
+        self.arguments = typing.get_args(given)
         bases = set(getattr(self.mixin, "__bases__", ())) - {typing.Generic}
         if len(bases) != 1 or not is_spec_itself(*bases):
             raise UsageError(f"part() takes a class that derives from Spec alone, not {given!r}")
@@ -108,7 +109,8 @@ def mix_in(spec: Any) -> None:
 
 def _copy(one: NamedMixin) -> Any:
     """Compile a mixin under its prefix. The lines of the copy keep their numbers."""
-    module, name = sys.modules[one.mixin.__module__], one.mixin.__qualname__
+    module = sys.modules[one.mixin.__module__]
+    name = one.mixin.__qualname__
     try:
         file = class_file(one.mixin)
         text = read_source(file)
@@ -119,7 +121,8 @@ def _copy(one: NamedMixin) -> Any:
     lines = [f"{line}\n".encode() for line in lines_of(text)]
     for row, column in sorted(set(_uses(written, one, lines)), reverse=True):
         lines[row - 1] = lines[row - 1][:column] + one.prefix.encode() + lines[row - 1][column:]
-    text, path = b"".join(lines).decode(), f"{file} ({name} as {one.prefix[:-1]})"
+    text = b"".join(lines).decode()
+    path = f"{file} ({name} as {one.prefix[:-1]})"
     linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
     made: dict[str, Any] = {}
     exec(compile(ast.Module([*_defining(name, text)], []), path, "exec"), vars(module), made)
@@ -153,7 +156,8 @@ def _defining(name: str, text: str) -> list[ast.ClassDef]:
 
 def _uses(node: Any, one: NamedMixin, lines: list[bytes]) -> Iterator[tuple[int, int]]:
     """The lines and byte columns at which a class names its own members."""
-    names, scope = one.members, vars(sys.modules[one.mixin.__module__])
+    names = one.members
+    scope = vars(sys.modules[one.mixin.__module__])
     seen: set[str] = set()
     for statement in node.body:
         inner = set()

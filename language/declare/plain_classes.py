@@ -32,7 +32,8 @@ def admit_as_record(cls: Any) -> bool:
     """Take a plain class for a record class, without changing it. True if it is one now."""
     if _is_plain(cls) and (hints := _fields(cls)):
         made = dataclasses.make_dataclass(cls.__name__, hints, eq=False, init=False)
-        made.__annotations__, made.__module__ = hints, cls.__module__
+        made.__annotations__ = hints
+        made.__module__ = cls.__module__
         PLAIN_CLASSES[cls] = made
     return is_record_class(cls)
 
@@ -65,7 +66,8 @@ def _fields(cls: Any) -> dict[str, Any]:
     except (OSError, SyntaxError):
         return {}
     own = cls.__init__.__code__.co_varnames[:1]
-    written, names = annotations_of(cls), []
+    written = annotations_of(cls)
+    names = []
     values: dict[str, ast.expr] = {}
     for node in ast.walk(tree):
         match node:

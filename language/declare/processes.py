@@ -15,8 +15,9 @@ from ..base.diagnostics import Diagnostic
 from ..base.kinds import TrapKind
 from ..values.labels import Label
 
-START, ENDED = "start", "ended"
-"""The values of a program counter before the first statement, and after the last."""
+# The values of a program counter before the first statement, and after the last.
+START = "start"
+ENDED = "ended"
 
 ALL_ENDED = "processes_ended"
 """The action that changes nothing once every process has ended, so that this is no deadlock."""
@@ -195,7 +196,8 @@ def with_actions(spec: type, steps: Iterable[Any]) -> tuple[Any, ...]:
     """
     groups: dict[str, list[str]] = {}
     for table in expansion_of(spec).tables.values():
-        groups[table.name], first = list(table.actions), dict[str, str]()
+        groups[table.name] = list(table.actions)
+        first = dict[str, str]()
         for place in (one for one in table.places.values() if one.action):
             groups.setdefault(first.setdefault(place.name, place.action), []).append(place.action)
     found: list[Any] = []

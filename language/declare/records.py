@@ -87,7 +87,8 @@ def why_not_record(cls: Any) -> tuple[str, str] | None:
     if own_method(cls, "__init__"):
         return None
     if not issubclass(cls, tuple):
-        options, fields = options_of(cls), dataclasses.fields(as_dataclass(cls))
+        options = options_of(cls)
+        fields = dataclasses.fields(as_dataclass(cls))
         plain = options.eq and all(one.init and one.compare for one in fields)
         if not options.init or (frozen and not plain):
             advice = DefinitionAdvice(

@@ -100,7 +100,8 @@ def _claim(
     if type(faults_stop) is not bool:
         raise UsageError('faults_stop is True or False: for a condition, write once="method"')
     assuming = _several(runs["assuming"]) if "assuming" in runs else None
-    once, ranking = runs.get("once"), _several(runs.get("ranking", ()))
+    once = runs.get("once")
+    ranking = _several(runs.get("ranking", ()))
     mark = MethodRole("property", kind, when=when, once=once, assuming=assuming, ranking=ranking)
     return marker(dataclasses.replace(mark, faults_stop=faults_stop))
 
@@ -178,7 +179,8 @@ def refined_claims(spec: type) -> dict[str, Callable[..., Any]]:
 def left_out_of(spec: type, refinement: str) -> str:
     """Name what a refinement does not check of its abstract spec's runs; empty if nothing."""
     abstract = next((one for name, _, one in _refinements(spec) if name == refinement), object)
-    members, claims = _members(abstract).items(), () if fairness_of(spec) else _offered(abstract)
+    members = _members(abstract).items()
+    claims = () if fairness_of(spec) else _offered(abstract)
     kinds = {
         f"progress: {spec.__name__} declares no fairness": claims,
         "always possible": [n for n, (f, _) in members if _kind(f) is PropertyKind.ALWAYS_POSSIBLE],
@@ -213,7 +215,8 @@ def _mapped_claim(
 
     mark = mark_of(claim)
     assert mark is not None
-    when, once = condition(mark.when), condition(mark.once)
+    when = condition(mark.when)
+    once = condition(mark.once)
     own = dataclasses.replace(mark, when=when, once=once, assuming=None, ranking=())
     return marker(own)(_mapped(mapping, claim))
 

@@ -135,7 +135,8 @@ class IREvaluator:
 
     def cut_choices(self, state: State) -> list[Label]:
         """The same, once for each way through their choices that ends there."""
-        variables, found = self._variables(state), []
+        variables = self._variables(state)
+        found = []
         for action in self.spec.actions:
             for binding in self._bindings(action, 0, {}, variables):
                 self._cut_after = made = list[tuple[Value, ...]]()

@@ -317,7 +317,8 @@ class ExpressionEvaluator:
 
     def _bodies(self, expr: Comprehension, depth: int, frame: EvaluationFrame) -> Iterator[Value]:
         """The body for each binding of the binders from `depth` on, one by one."""
-        binder, inner = expr.binders[depth], frame.inner()
+        binder = expr.binders[depth]
+        inner = frame.inner()
         for element in self.elements(binder.source, frame):
             inner.locals[binder.name] = element
             if binder.condition is None or self.value(binder.condition, inner):

@@ -206,11 +206,13 @@ class PythonWriter(ABC):
 
     def _apart(self, expr: Expr) -> tuple[list[str], str]:
         """A piece of Python, and the lines that it needs first, which are not written yet."""
-        kept, self.lines = self.lines, []
+        kept = self.lines
+        self.lines = []
         self._depth += 1
         text = self.expr(expr)
         self._depth -= 1
-        lines, self.lines = self.lines, kept
+        lines = self.lines
+        self.lines = kept
         return lines, text
 
     def _shortcut(self, expr: Apply) -> str:

@@ -31,8 +31,9 @@ from ..ir.types import INT, IntType, is_subtype
 from ..ir.walk import find
 from ..values.labels import Trap
 
-NO_KEY, NO_ELEMENT = "key of ", "element of "
-"""Beginnings of the label of a NARROW that stands for a look-up in a collection."""
+# Beginnings of the label of a NARROW that stands for a look-up in a collection.
+NO_KEY = "key of "
+NO_ELEMENT = "element of "
 
 UNBOUND = "value of "
 """Starts the label of a NARROW that reads a local which may have no value."""
@@ -52,9 +53,12 @@ HIDDEN = "another order"
 CAUSED = f", in this or {HIDDEN}"
 """Ends the label of a trap in a trial of a loop over a set. Its usual message comes first."""
 
-ORDER_MATTERS, TOO_MANY_ORDERS = "the order of a loop", "the number of orders"
-MOST_ORDERED, MOST_ORDERS = 7, 5040
-"""The most elements that a loop is tried with in every order, and the number of their orders."""
+ORDER_MATTERS = "the order of a loop"
+TOO_MANY_ORDERS = "the number of orders"
+
+# The most elements that a loop is tried with in every order, and the number of their orders.
+MOST_ORDERED = 7
+MOST_ORDERS = 5040
 
 PAIR_ORDER = "the order of a pair"
 """The label of a check on each pair of a set, which may fail although all its orders agree."""
@@ -194,7 +198,8 @@ def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) ->
     if kind is TrapKind.INDEX and subject.startswith(EMPTY_HEAP):
         return nothing_to_pop(kind, subject.removeprefix(EMPTY_HEAP), line)
     if kind is TrapKind.NARROW and subject.startswith(NO_ELEMENT):
-        kind, subject = TrapKind.MISSING, subject.removeprefix(NO_ELEMENT)
+        kind = TrapKind.MISSING
+        subject = subject.removeprefix(NO_ELEMENT)
     if isinstance(node, Apply) and node.op is Op.COERCE:
         where = "" if line is None else f" in line {line}"
         if subject == NEGATIVE:

@@ -161,7 +161,8 @@ class InferenceScope:
                 return union(*kept, last)
             case ast.IfExp(test, then, orelse):
                 self.value(test)
-                yes, no = self.fork().assume(test, True), self.fork().assume(test, False)
+                yes = self.fork().assume(test, True)
+                no = self.fork().assume(test, False)
                 return union(yes.value(then), no.value(orelse))
         return self._display(node)
 
@@ -227,7 +228,8 @@ class InferenceScope:
                 function, [inner], [ast.keyword("repeat" | "r", ast.Constant(int(length)))]
             ) if any(getattr(one, "value", None) in _TUPLES for one in self.value(function)):
                 return box(list, row(*[elements(self.value(inner))] * length))
-        called, args = self.value(node.func), list[Values]()
+        called = self.value(node.func)
+        args = list[Values]()
         for one in node.args:
             if not isinstance(one, ast.Starred):
                 args.append(self.value(one))

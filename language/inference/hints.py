@@ -39,7 +39,8 @@ def has_gap(hint: Any) -> bool:
 
 def admitting(hint: Any, value: Any) -> Any:
     """An annotation with `| None` where the initial value, or each of its entries, is None."""
-    origin, args = typing.get_origin(hint), typing.get_args(hint)
+    origin = typing.get_origin(hint)
+    args = typing.get_args(hint)
     if value is None:
         return hint if hint is Any or not isinstance(origin or hint, type) else _optional(hint)
     if origin in (list, dict) and args:
@@ -58,7 +59,8 @@ def completed(hint: Any, values: Values) -> Any:
     """An annotation with element types for its bare collections."""
     if not is_bare(hint):
         return hint
-    origin, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+    origin = typing.get_origin(hint) or hint
+    args = typing.get_args(hint)
     if origin is Annotated:
         return Annotated[(completed(args[0], values), *args[1:])]
     if origin in UNIONS:
@@ -154,7 +156,8 @@ def _is_finite(hint: Any) -> bool:
 
 def written(hint: Any, gap: str = "...") -> str:
     """An annotation as source, without its bounds."""
-    origin, inner = typing.get_origin(hint), [written(one, gap) for one in typing.get_args(hint)]
+    origin = typing.get_origin(hint)
+    inner = [written(one, gap) for one in typing.get_args(hint)]
     if origin in UNIONS:
         return " | ".join(inner)
     if origin:

@@ -178,7 +178,8 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
             start = args[2] if args[2:] else elements(second)
             return union(start, apply(first, [start, elements(second)]))
         case "groupby":
-            key, items = second or named.get("key"), elements(first)
+            key = second or named.get("key")
+            items = elements(first)
             return iterator(row(apply(key, [items]) if key else items, box(list, items)))
         case "map":
             return iterator(apply(first, [elements(one) for one in args[1:]]))

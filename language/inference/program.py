@@ -45,7 +45,8 @@ class TypeInference:
     """The values of a spec's attributes, and the results of its helpers."""
 
     def __init__(self, spec: type, attributes: Iterable[DeclaredAttribute]) -> None:
-        self.spec, self.sources = spec, SourceCache()
+        self.spec = spec
+        self.sources = SourceCache()
         self.sources.parts = frozenset(members_of(spec))
         self.sources.helpers = tuple(n for n in dir(spec) if is_helper(getattr(spec, n, None)))
         self.slots: dict[str, TypeSlot] = {}
@@ -60,7 +61,8 @@ class TypeInference:
         self._context.run(stored_boxes.set, self.locals.stored if self.locals.slots else None)
         self._bound = type_variables(spec)
         self._active: list[ast.AST] = []
-        self._calls, self._starting = 0, False
+        self._calls = 0
+        self._starting = False
         self._hints: dict[ast.expr, Any] = {}
         for one in sorted(attributes, key=lambda one: isinstance(one.value, ComputedDefault)):
             self._context.run(self._declare, one)
@@ -103,7 +105,8 @@ class TypeInference:
 
     def enter(self, function: Values) -> None:
         """Call a function with the arguments that its annotations give."""
-        self._calls, self._active = 0, []
+        self._calls = 0
+        self._active = []
         with contextlib.suppress(RecursionError):  # The front end reports deep nesting.
             self._context.run(self.call, function, [])
 
@@ -208,7 +211,8 @@ class TypeInference:
         return [AbstractClosure(node, InferenceScope(self, outer, owner, names))]
 
     def _run(self, called: AbstractClosure, args: list[Values], named: library.Named) -> Values:
-        node, scope = called.node, called.scope.fork()
+        node = called.node
+        scope = called.scope.fork()
         self._calls += 1
         if self._active.count(node) > 1 or self._calls > MOST_CALLS:
             return []

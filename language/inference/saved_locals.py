@@ -39,7 +39,8 @@ class SavedProcessLocals:
     """
 
     def __init__(self, spec: type, attributes: Mapping[str, TypeSlot]) -> None:
-        self._expansion, self._attributes = expansion_of(spec), attributes
+        self._expansion = expansion_of(spec)
+        self._attributes = attributes
         tables = self._expansion.tables.values()
         self._locals = {one.variable(name): name for one in tables for name in one.locals}
         self._keys = {one.variable(name): one.parameters for one in tables for name in one.locals}
@@ -92,7 +93,8 @@ class SavedProcessLocals:
 
     def assign(self, scope: InferenceScope, node: ast.Assign) -> bool:
         """Run an assignment if it is one of those statements, and say so."""
-        target, value = node.targets[0], node.value
+        target = node.targets[0]
+        value = node.value
         if (variable := self._variable(value)) and text_of(target) == self._locals[variable]:
             loaded = copied(self._slots[variable].held, DEEPEST)
             for one in _mutable(loaded):
@@ -139,7 +141,8 @@ class SavedProcessLocals:
         return name if name in self._slots and key == ", ".join(self._keys[name]) else ""
 
     def _save(self, variable: str, values: Values, node: ast.stmt) -> None:
-        name, span = self._locals[variable], self._place(node)
+        name = self._locals[variable]
+        span = self._place(node)
         if variable in self._expansion.loops:
             name = "what this loop runs over"
             snapshots = [one for one in boxes(values) if one.library]

@@ -35,7 +35,8 @@ class CallTypeInference:
                 pass
             case ast.If(test, then, orelse):
                 scope.value(test)
-                yes, no = scope.fork().assume(test, True), scope.fork().assume(test, False)
+                yes = scope.fork().assume(test, True)
+                no = scope.fork().assume(test, False)
                 return self._branches(scope, [(yes, then), (no, orelse)])
             case ast.Match():
                 return self._match(scope, node)
@@ -95,7 +96,8 @@ class CallTypeInference:
         return _merge(scope, [inner for inner, nodes in arms if self.block(inner, nodes)])
 
     def _loop(self, scope: InferenceScope, node: ast.For | ast.While) -> bool:
-        outer, self._jumps = self._jumps, []
+        outer = self._jumps
+        self._jumps = []
         for _ in range(2):
             if isinstance(node, ast.For):
                 inner = scope.fork()
@@ -105,13 +107,15 @@ class CallTypeInference:
                 inner = scope.fork().assume(node.test, True)
             self.block(inner, node.body)
             _merge(scope, [scope, inner, *self._jumps])
-        jumps, self._jumps = self._jumps, outer
+        jumps = self._jumps
+        self._jumps = outer
         endless = isinstance(node, ast.While) and getattr(node.test, "value", None) is True
         ends = not endless and self.block(scope, node.orelse)
         return _merge(scope, [scope] * ends + jumps)
 
     def _match(self, scope: InferenceScope, node: ast.Match) -> bool:
-        subject, arms = scope.value(node.subject), []
+        subject = scope.value(node.subject)
+        arms = []
         for case in node.cases:
             inner = scope.fork()
             inner.narrow(node.subject, _bind(inner, case.pattern, subject))

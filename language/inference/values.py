@@ -33,7 +33,8 @@ from ..values.tuples import field_hints, field_names, is_record_class
 Values = list[Any]
 NONE = type(None)
 UNIONS = (typing.Union, types.UnionType)
-DEEPEST, SAMPLED = 6, 1024
+DEEPEST = 6
+SAMPLED = 1024
 _PLAIN = (int, float, str, Enum, Node, NONE)
 _CLASSES: dict[Any, type] = {
     **dict.fromkeys((Set, abc.Set), set),
@@ -164,7 +165,8 @@ class AbstractBox:
             if self.usage and shared.usage:
                 self.usage.fields.add(shared.usage)
             return shared.held
-        slot, gains = TypeSlot([], self.usage), self.usage.gains if self.usage else 0
+        slot = TypeSlot([], self.usage)
+        gains = self.usage.gains if self.usage else 0
         slot.add(of_hint(hint, {}), declared=True)
         if self.usage:
             self.usage.gains = gains
@@ -178,7 +180,8 @@ class AbstractBox:
         return [self]
 
     def _bare_field(self, name: str) -> TypeSlot | None:
-        hint, known = _field_hints(self.cls).get(name), bare_fields.get()
+        hint = _field_hints(self.cls).get(name)
+        known = bare_fields.get()
         if known is None or not is_bare(hint):
             return None
         if (self.cls, name) not in known:
@@ -317,7 +320,8 @@ def is_bare(hint: Any) -> bool:
 
 def of_hint(hint: Any, bound: Mapping[Any, Any]) -> Values:
     """The values of an annotation, given those of the type variables."""
-    origin, args = typing.get_origin(hint), typing.get_args(hint)
+    origin = typing.get_origin(hint)
+    args = typing.get_args(hint)
     if isinstance(hint, typing.TypeVar):
         return of_hint(bound.get(hint, without_aliases(hint.__bound__ or object)), {})
     if isinstance(hint, typing.NewType):

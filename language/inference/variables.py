@@ -57,7 +57,8 @@ def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
     open_ = any(_is_open(one) or _is_local(one) for one in given)
     if not (open_ or _may_start_more(spec, {one.name for one in given})):
         return given
-    program, found = _program(spec), []
+    program = _program(spec)
+    found = []
     # A name that only `@start` mentions is probably misspelled, so it stays an error.
     for one in (*given, *(v for n, v in program.started.items() if n in program.used)):
         held = program.slots[one.name].held if one.name in program.slots else []
@@ -131,7 +132,8 @@ def _misspelled(spec: type) -> Iterator[DeclarationError]:
 
 def result_hint(spec: type, function: Callable[..., Any], line: int) -> Any:
     """The annotation for the result of the helper that is defined in a line; None if unknown."""
-    program, key = _program(spec), (function.__globals__.get("__name__", ""), line)
+    program = _program(spec)
+    key = (function.__globals__.get("__name__", ""), line)
     if key not in program.results:  # Only a property outside the class calls it.
         program.enter(program.read(function.__name__) or [KnownObject(function)])
     hint = hint_of(union(program.results.get(key, [])))
@@ -186,7 +188,8 @@ def written_attributes(spec: type) -> tuple[DeclaredAttribute, ...]:
         for name in (name for name in names if name not in taken and not name.startswith("__")):
             taken.add(name)
             if one := _unannotated(name, owner, value_of(spec, name)):
-                below, later = names[names.index(name) :], classes[at + 1 :]
+                below = names[names.index(name) :]
+                later = classes[at + 1 :]
                 after = [a.owner in later or (a.owner is owner and a.name in below) for a in found]
                 found.insert([*after, True].index(True), one)
     return tuple(_as_intended(spec, one) for one in found)

@@ -185,7 +185,8 @@ class BodyVerifier:
         return True
 
     def _arms(self, then: Iterable[nodes.Stmt], orelse: Iterable[nodes.Stmt], scope: Scope) -> bool:
-        first, second = dict(scope), dict(scope)
+        first = dict(scope)
+        second = dict(scope)
         ends = self.statements(then, first), self.statements(orelse, second)
         match ends:
             case (True, False):

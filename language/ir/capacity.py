@@ -131,7 +131,8 @@ class CapacityLimitReached(LimitReached):
 
     def __init__(self, short: OutOfCapacity, why: str = "") -> None:
         super().__init__(limit=Limit.CAPACITY)
-        self.args, self.so_far = (short, why), short.so_far
+        self.args = (short, why)
+        self.so_far = short.so_far
 
     def __str__(self) -> str:
         advice = "there is no room for more: limit it with `within(...)` or a @constraint"

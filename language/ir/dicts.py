@@ -32,10 +32,17 @@ FEW = 64
 
 ORDERED = "OrderedDict"
 """The family whose encoding is the sequence of its items."""
-FRONT, BACK = "front", "back"
-"""Names of a WITH that also moves its key."""
+
+# Names of a WITH that also moves its key.
+FRONT = "front"
+BACK = "back"
+
 HELD = "held"
-SLOT, KNOWN, KEYS, COPY, ABSENT = "slot", "known", "keys", "copy", "absent"
+SLOT = "slot"
+KNOWN = "known"
+KEYS = "keys"
+COPY = "copy"
+ABSENT = "absent"
 
 
 def has_slots(key: Type) -> bool:
@@ -50,14 +57,18 @@ def dict_of(
     held: Type
     if family == ORDERED:
         capacity = cardinality(key) if capacity is None else capacity
-        name, held = "ordered_dict", SeqType(tuple_of((key, value)), capacity)
+        name = "ordered_dict"
+        held = SeqType(tuple_of((key, value)), capacity)
     elif not has_slots(key):
         capacity = cardinality(key) if capacity is None else capacity
-        name, held = "sparse_dict", SetType(tuple_of((key, value)), capacity)
+        name = "sparse_dict"
+        held = SetType(tuple_of((key, value)), capacity)
     elif isinstance(value, OptionType):
-        name, held = "boxed_dict", MapType(key, OptionType(tuple_of((value,))))
+        name = "boxed_dict"
+        held = MapType(key, OptionType(tuple_of((value,))))
     else:
-        name, held = "dict", MapType(key, OptionType(value))
+        name = "dict"
+        held = MapType(key, OptionType(value))
     return DictType(
         name, ((HELD, held),), key=key, value=value, capacity=capacity, family=family,
         default=default,

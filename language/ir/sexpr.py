@@ -110,7 +110,9 @@ def read(text: str) -> Node:
 
 
 def _tokens(text: str) -> Iterator[SexprAtom]:
-    position, line, start = 0, 1, 0
+    position = 0
+    line = 1
+    start = 0
     while position < len(text):
         match = _TOKEN.match(text, position)
         if match is None:

@@ -19,7 +19,9 @@ NUMBERS = types.UnionType((INFINITY, INTS))
 """The type of a `float`."""
 
 
-SETS, SEQUENCES, DICTS = "frozenset", "tuple", "dict"
+SETS = "frozenset"
+SEQUENCES = "tuple"
+DICTS = "dict"
 
 
 def family(kind: types.Type) -> str:

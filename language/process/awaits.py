@@ -63,12 +63,15 @@ class AwaitHoister:
         is_stable: Callable[[ast.expr], bool],
         is_method: Callable[[ast.Attribute], bool],
     ) -> None:
-        self._names, self._is_stable, self._is_method = names, is_stable, is_method
+        self._names = names
+        self._is_stable = is_stable
+        self._is_method = is_method
         self._assigned: set[str] = set()
 
     def statement(self, node: ast.stmt) -> list[ast.stmt]:
         """Statements that do the same as a simple one."""
-        node, out = rebuilt(node), list[ast.stmt]()
+        node = rebuilt(node)
+        out = list[ast.stmt]()
         self._assigned = {
             n for one in within(node) if type(one) is ast.NamedExpr for n in bound_in(one)
         }

@@ -23,7 +23,8 @@ def names_in(code: CodeType) -> set[str]:
 
 def plain_classes(spec: type) -> list[type]:
     """The author's classes that are no specs: all in the modules that those of a spec import."""
-    modules, found = [sys.modules.get(one.__module__) for one in spec.__mro__], list[type]()
+    modules = [sys.modules.get(one.__module__) for one in spec.__mro__]
+    found = list[type]()
     for module in (one for one in modules if one and _is_own_module(one, spec)):
         for value in [*vars(module).values()]:
             kind = value if isinstance(value, type | FunctionType) else type(value)

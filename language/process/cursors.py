@@ -32,7 +32,8 @@ class Cursor(functools.partial[bool]):
         return super().__new__(cls, bool)
 
     def __init__(self, source: Any, line: int, *progress: Any) -> None:
-        self._source, self._line = source, line
+        self._source = source
+        self._line = line
         self._taken, self._position, self._is_stale = progress or (None, None, False)
         self._probe = self._anew()
 
@@ -47,7 +48,8 @@ class Cursor(functools.partial[bool]):
 
     def __iter__(self) -> Iterator[Any]:
         if self._taken is None:
-            self._source, self._taken = iter(self._source), []
+            self._source = iter(self._source)
+            self._taken = []
             if isinstance(self._source, _BY_POSITION):
                 _, (self._source, *start), *later = self._source.__reduce__()  # type: ignore[str-unpack]
                 self._position = sum([*start, *later])
@@ -64,7 +66,9 @@ class Cursor(functools.partial[bool]):
         while following := self._following():
             self._taken += following
             yield from following
-        self._source, self._position, self._probe = iter(()), None, iter(())
+        self._source = iter(())
+        self._position = None
+        self._probe = iter(())
 
     def _following(self) -> Iterable[Any]:
         """The next element in a list, which is empty at the end."""

@@ -52,10 +52,12 @@ class ProcessInstances(Generic[P]):
     """
 
     def __init__(self, spec: object, declared: ProcessMethod[P]) -> None:
-        self._spec, self._process = spec, declared
+        self._spec = spec
+        self._process = declared
 
     def __getattr__(self, name: str) -> Any:
-        own, expansion = self._process.__name__, expansion_of(type(self._spec))
+        own = self._process.__name__
+        expansion = expansion_of(type(self._spec))
         dies = own in expansion.tables and name in expansion.tables[own].locals
         if dies and (own, name) not in expansion.members:
             raise UsageError(f"{name} is not kept everywhere: read it as `self.{own}.{name}`")
@@ -88,8 +90,11 @@ class ProcessMethod(Generic[P]):
     def __init__(
         self, function: Callable[..., Coroutine[Any, Any, Any]], kind: Kind, on_crash: OnCrash
     ) -> None:
-        self.function, self.kind, self.on_crash = function, kind, on_crash
-        self.__name__, self.__doc__ = function.__name__, function.__doc__
+        self.function = function
+        self.kind = kind
+        self.on_crash = on_crash
+        self.__name__ = function.__name__
+        self.__doc__ = function.__doc__
 
     def __set_name__(self, owner: type, name: str) -> None:
         self.__name__ = name

@@ -67,7 +67,8 @@ def expand(spec: type) -> None:
 
 class _ProcessClassExpander:
     def __init__(self, spec: type) -> None:
-        self.spec, self.expansion = spec, ProcessExpansion()
+        self.spec = spec
+        self.expansion = ProcessExpansion()
         self.classes = spec_classes(spec)
         self.inherited = [expansion_of(one) for one in self.classes[:-1]]
         self._points: dict[str, set[str]] = {}
@@ -159,7 +160,8 @@ class _ProcessClassExpander:
         return table.initial if table else ""
 
     def _add_process(self, one: ProcessTranslator) -> None:
-        expansion, table = self.expansion, one.table
+        expansion = self.expansion
+        table = one.table
         expansion.tables[one.name] = table
         expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
         expansion.loops |= set(map(table.variable, one.graph.loops))
@@ -189,7 +191,8 @@ class _ProcessClassExpander:
         calls = (o for o in self.syntax if isinstance(o, ast.Call) and (o.args[1:] or o.keywords))
         may_overflow = bool(one.noted) and any("deque" in ast.unparse(o.func) for o in calls)
         for noted in {o.keys: o for o in one.noted}.values():
-            keys, at = one.table.variable(noted.keys), origin(noted.loop.iter)
+            keys = one.table.variable(noted.keys)
+            at = origin(noted.loop.iter)
             methods = compiled(one.loop_methods(noted), one.main, one.graph.names.enclosed)
             variables = noted.variables | ({keys} if noted.is_edited else set())
             place = at.line if at else 0, ast.unparse(noted.loop.iter)
@@ -218,7 +221,8 @@ class _ProcessClassExpander:
     @cached_property
     def _crashing(self) -> dict[str, Any]:
         """The prefix of each `CrashRestart`, with the class of the nodes that it crashes."""
-        bound, found = type_variables(self.spec), {}
+        bound = type_variables(self.spec)
+        found = {}
         for owner in self.classes:
             for name in vars(owner).keys() - expansion_of(owner).generated:
                 if named := re.fullmatch(rf"(\w*){HOOK}", name):

@@ -81,7 +81,8 @@ class ControlFlowGraph:
     def __init__(
         self, spec: type, main: ParsedFunction, rebound: Callable[[str], bool], spec_code: Mentions
     ) -> None:
-        self.spec, self._rebound = spec, rebound
+        self.spec = spec
+        self._rebound = rebound
         self.names = ProcessScope(main)
         given = main.node.args
         if given.defaults or given.vararg or given.kwarg or given.kwonlyargs or not given.args:
@@ -100,7 +101,8 @@ class ControlFlowGraph:
         self.loops: set[str] = set()
         self.inlined: list[InlinedHelper] = []
         self.has_finally = self.waits_in_finally = self.has_limits = False
-        self._awaits, self._size = AwaitHoister(self.names, self._is_stable, self._is_method), 0
+        self._awaits = AwaitHoister(self.names, self._is_stable, self._is_method)
+        self._size = 0
         self.end = FlowNode()
         self.entry = FlowNode([self._body({}, JumpTargets((main,), (), self.end))])
 
@@ -127,7 +129,8 @@ class ControlFlowGraph:
             match node:
                 case ast.Attribute(ast.Attribute(ast.Name(self.own) as own, part), member):
                     if (part, member) in self._parts:
-                        node.value, node.attr = own, f"{part}_{member}"
+                        node.value = own
+                        node.attr = f"{part}_{member}"
                 case ast.Call(ast.Attribute(ast.Call(ast.Name("super"), []), name)):
                     owner = self._owner(name, function.owner, node)
                     holder = self.names.constant(owner.__name__, owner)
@@ -239,7 +242,8 @@ class ControlFlowGraph:
         first, subject = self._awaits.test(node.subject)
         if context.handlers and not isinstance(subject, ast.Name):
             name = self.names.local((origin(node), "subject"), "subject")
-            first, subject = [*first, assignment(name, subject)], expression(name)
+            first = [*first, assignment(name, subject)]
+            subject = expression(name)
         cases = [ast.match_case(rebuilt(one.pattern), one.guard, []) for one in node.cases]
         arms = [
             self.block([*self._captures(case), *one.body], then, context)
@@ -275,7 +279,8 @@ class ControlFlowGraph:
             self.loops |= lowering.held
             noted = lowering.noted
         else:
-            lowered, noted = loops.LoweredLoop([], node.test, []), []
+            lowered = loops.LoweredLoop([], node.test, [])
+            noted = []
         first, test, taking, rounds, checks, limits, entry = lowered
         self.has_limits |= bool(limits or entry or noted)
         head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
@@ -300,7 +305,8 @@ class ControlFlowGraph:
             def through(target: Any) -> Any:
                 return target and self.block(final, target, outside)
 
-            then, self.has_finally = through(then), True
+            then = through(then)
+            self.has_finally = True
             self.waits_in_finally |= waits(*final)
             handlers = (*context.handlers, *self._uncaught(context))
             inner = replace(
@@ -332,7 +338,8 @@ class ControlFlowGraph:
         self, node: ast.With | ast.AsyncWith, then: FlowNode, context: JumpTargets
     ) -> FlowNode:
         item, *more = node.items
-        manager, is_async = item.context_expr, isinstance(node, ast.AsyncWith)
+        manager = item.context_expr
+        is_async = isinstance(node, ast.AsyncWith)
         body: list[ast.stmt] = (
             [standing_for(type(node)(more, node.body), node)] if more else node.body
         )
@@ -390,7 +397,8 @@ class ControlFlowGraph:
 
         Each way out of the block resumes a copy of the manager that ends where this way leads.
         """
-        call, assigned = use.context_expr, set().union(*map(bound_in, body))
+        call = use.context_expr
+        assigned = set().union(*map(bound_in, body))
 
         own = self._leaving(call, context)
 
@@ -412,7 +420,8 @@ class ControlFlowGraph:
             return end and copy(end, again, outer) and found[0]
 
         def block(pause: ast.Yield, _: FlowNode, at: JumpTargets) -> FlowNode:
-            (after, handlers), jumps = resumed(then, pause), {}
+            after, handlers = resumed(then, pause)
+            jumps = {}
             if own is not context:  # `contextlib` passes on an exception of the block as it is.
                 _, handlers = resumed(then, pause, context)
             for name in ("returns", "breaks", "continues"):
@@ -459,10 +468,13 @@ class ControlFlowGraph:
 
         `cls` is the class of that object, unless it has the declared one.
         """
-        called, owner, given = self.names.value(call.func), None, list[ast.expr]()
+        called = self.names.value(call.func)
+        owner = None
+        given = list[ast.expr]()
         match call.func:
             case ast.Attribute(ast.Name(self.own) as own, name):
-                owner, given = self._owner(name, None, call), [own]
+                owner = self._owner(name, None, call)
+                given = [own]
                 called = vars(owner)[name]
                 if isinstance(called, ProcessMethod):
                     message = f"{name} is a process, which runs by itself"
@@ -473,15 +485,18 @@ class ControlFlowGraph:
             case ast.Attribute(inner, name) if called is MISSING:
                 classes = getattr(cls or self._places.class_of(inner, context.body), "__mro__", ())
                 if owner := next((one for one in classes if name in vars(one)), None):
-                    called, given = vars(owner)[name], [inner]
+                    called = vars(owner)[name]
+                    given = [inner]
         if name_of(call.func) and inspect.isfunction(called):
-            home, name = context.functions[-1].python.__globals__, name_of(call.func)
+            home = context.functions[-1].python.__globals__
+            name = name_of(call.func)
             self._note_inlined(home, name, called, call)
         elif owner is not None:
             name = call.func.attr  # type: ignore[attr-defined]
             self._note_inlined(vars(owner), name, vars(owner)[name], call)
         if isinstance(called, staticmethod):
-            called, given = called.__func__, []
+            called = called.__func__
+            given = []
         return called.function if isinstance(called, ProcessMethod) else called, owner, given
 
     def _note_inlined(self, home: Mapping[str, Any], name: str, found: Any, at: ast.Call) -> None:
@@ -503,7 +518,8 @@ class ControlFlowGraph:
         if not own or cls in (MISSING, self.spec):
             return arm(call, None)
         self._places.require_defined(cls, call.func)
-        first, call = list[ast.stmt](), rebuilt(call)
+        first = list[ast.stmt]()
+        call = rebuilt(call)
         if has_effects(call.func.value):
             first, call.func.value = self._places.pinned(call.func.value, context.body, (), "own")
 
@@ -525,7 +541,8 @@ class ControlFlowGraph:
         self, method: ast.Attribute, cls: type, then: FlowNode, context: JumpTargets
     ) -> FlowNode:
         """Look up an object, which may raise, and test that its method is that of a class."""
-        self.has_limits, name = True, self.names.constant
+        self.has_limits = True
+        name = self.names.constant
         given = f"OWN, {name(cls.__name__, cls)}, {method.attr!r}"
         test = f"{name('has_other_method', has_other_method)}({given})"
         found = ClassTest([then], [limit(test, self.names, method, OWN=rebuilt(method.value))])
@@ -585,7 +602,8 @@ class ControlFlowGraph:
         running = (*(one.python for one in context.functions), *context.suspended)
         depth = sum(one.__code__ is function.python.__code__ for one in running)
         function = replace(function, depth=depth)
-        same, first = dict[str, ast.expr](), list[ast.stmt]()
+        same = dict[str, ast.expr]()
+        first = list[ast.stmt]()
         receiver = getattr(getattr(call, "func", None), "value", None)
         receiver = vars(call)["args"][0] if hasattr(call, "receiver") else receiver  # of `super()`
         assigns = any(isinstance(one, ast.NamedExpr) for one in ast.walk(call))
@@ -617,7 +635,8 @@ class ControlFlowGraph:
         return hasattr(self._places.class_of(node, context.body), "__aenter__")
 
     def _point(self, call: ast.Call, then: FlowNode, context: JumpTargets) -> FlowNode:
-        given, place = _arguments(point, call, []), origin(call)
+        given = _arguments(point, call, [])
+        place = origin(call)
         assert place is not None
         name = getattr(given["name"], "value", given["name"])
         if not isinstance(name, str) or not (name.isascii() and f"_{name}".isidentifier()):

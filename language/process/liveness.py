@@ -28,7 +28,8 @@ class _LiveLocalsScan:
     """
 
     def __init__(self, every: Known) -> None:
-        self.every, self.reads = every, set[str]()
+        self.every = every
+        self.reads = set[str]()
         self._breaks: list[Known] = []
 
     def block(self, nodes: Iterable[ast.AST | None], known: Known = frozenset()) -> Known:
@@ -69,10 +70,12 @@ class _LiveLocalsScan:
     def _compound(self, node: ast.AST, known: Known) -> Known:
         match node:
             case ast.For(first, head) | ast.While(first as head):
-                outer, self._breaks = self._breaks, []
+                outer = self._breaks
+                self._breaks = []
                 known = self._one(head, known)
                 self.block([first, *node.body], known)
-                breaks, self._breaks = self._breaks, outer
+                breaks = self._breaks
+                self._breaks = outer
                 endless = isinstance(node, ast.While) and getattr(head, "value", None) is True
                 ends = self.every if endless else self.block(node.orelse, known)
                 return ends.intersection(*breaks)
@@ -85,7 +88,8 @@ class _LiveLocalsScan:
                 self.block(body, known)
                 return known
             case ast.Match(subject, cases):
-                known, last = self._one(subject, known), cases[-1]
+                known = self._one(subject, known)
+                last = cases[-1]
                 catches_all = isinstance(last.pattern, ast.MatchAs) and not last.pattern.pattern
                 ends = self.every if catches_all and not last.guard else known
                 return ends.intersection(*(self._one(one, known) for one in cases))
@@ -107,7 +111,8 @@ class _LiveLocalsScan:
 
 def _edges(node: FlowNode, every: Known) -> tuple[set[str], list[tuple[FlowNode, Known]]]:
     """The locals that a node reads, and its successors, each with those assigned on the way."""
-    flow, none = _LiveLocalsScan(every), Known()
+    flow = _LiveLocalsScan(every)
+    none = Known()
     assigned = [none] * len(node.edges())
     match node:
         case BasicBlock(successors, statements, handlers):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import re
 from collections import Counter, deque
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -132,8 +132,11 @@ class LoopLowering:
         body: Sequence[ast.stmt],
         calls: Collection[object],
     ) -> None:
-        self._node, self._names, self._places = node, names, places
-        self._body, self._around = body, (node, body, calls)
+        self._node = node
+        self._names = names
+        self._places = places
+        self._body = body
+        self._around = (node, body, calls)
         self._word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_")
         self._word = self._word or "round"
         self.held: set[str] = set()  # the locals that only the loop has, with what it runs over
@@ -144,7 +147,8 @@ class LoopLowering:
 
     def lowered(self, is_stable: Callable[[ast.expr], bool], cursor: type | None) -> LoweredLoop:
         """Count through a `range`, or keep what is left of a copy, a position, or a `cursor`."""
-        node, names = self._node, self._names
+        node = self._node
+        names = self._names
         if waits(node.target):
             raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
         at, end, rest, item = map(self._local, ("next", "end", "left", "item"))
@@ -155,7 +159,8 @@ class LoopLowering:
             rounds = length if is_stable(low) and is_stable(high) else None
             first = [assignment(at, low)]
             if not is_stable(high):
-                first, high = [*first, assignment(end, high)], expression(end)
+                first = [*first, assignment(end, high)]
+                high = expression(end)
             test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
             taking = [*code(f"{item} = {at}; {at} = {at} + {step}"), target]
             return LoweredLoop(first, test, taking, rounds)
@@ -201,8 +206,10 @@ class LoopLowering:
         self, rest: str, kinds: list[Source | None]
     ) -> tuple[list[ast.stmt], list[ast.stmt]]:
         """Statements that make the copy, and the limits for sources that are not of their kinds."""
-        whole, left = rebuilt(self._node.iter), iter(kinds)
-        first, entry = list[ast.stmt](), list[ast.stmt]()
+        whole = rebuilt(self._node.iter)
+        left = iter(kinds)
+        first = list[ast.stmt]()
+        entry = list[ast.stmt]()
         for number, (one, is_source) in enumerate([*self._places.operands(whole, self._body)]):
             kind = next(left) if is_source else None
             if kind is Source.UNSHARED or (any(kinds) and has_effects(one)):
@@ -215,7 +222,9 @@ class LoopLowering:
 
     def _with_cursors(self, cursor: type, at: str, item: str, target: ast.stmt) -> LoweredLoop:
         """Keep the iterator of each source, and take the next element as Python does."""
-        whole, name, first = rebuilt(self._node.iter), self._names.constant, code(f"{at} = 0")
+        whole = rebuilt(self._node.iter)
+        name = self._names.constant
+        first = code(f"{at} = 0")
         line = getattr(origin(self._node), "line", 0)
         for number, (one, is_source) in enumerate([*self._places.operands(whole, self._body)]):
             kept = self._local(f"cursor{number or ''}")
@@ -232,14 +241,15 @@ class LoopLowering:
         backwards = _called(self._node.iter) == "reversed"
         whole = rebuilt(self._node.iter.args[0] if backwards else self._node.iter)  # type: ignore[attr-defined]
         assigned = set().union(*map(bound_in, (self._node.target, *self._node.body)))
-        found, entry = dict(self._places.operands(whole, self._body)), list[ast.stmt]()
-        first, checks, limits = list[ast.stmt](), list[ast.stmt](), list[ast.stmt]()
+        found = dict(self._places.operands(whole, self._body))
+        entry = list[ast.stmt]()
+        first = list[ast.stmt]()
+        checks = list[ast.stmt]()
+        limits = list[ast.stmt]()
         inner = {part for one in found for part in ast.walk(one)}
         wrappers = {_called(one) for one in ast.walk(whole) if one not in inner} & WRAPPERS
         # A local that is read nowhere else need not be kept: the loop keeps its object.
-        names = (one for part in self._body for one in ast.walk(part) if isinstance(one, ast.Name))
-        reads = Counter(one.id for one in names if isinstance(one.ctx, ast.Load))
-        assigned |= {name_of(one) for one in found if reads[name_of(one)] == 1}
+        assigned |= self._read_once(found)
         always = bool(wrappers - _BY_POSITION - {"islice"})
         has_own = any(found[one] and self._places.is_of_own_class(one, self._body) for one in found)
         asked = [one for one in found if found[one]][:1]  # `zip` may end before it asks the others.
@@ -261,7 +271,9 @@ class LoopLowering:
                 certain = "elements" if cls is deque and self._places.keeps_items(one) else "size"
                 certain = certain if wrappers <= _BY_POSITION and one in asked else ""
                 noting, check, own = self._unchanged(place, keys, always=always, certain=certain)
-                first, checks, limits = first + noting, checks + check, limits + own
+                first += noting
+                checks += check
+                limits += own
                 if cls is not list:
                     self._note(keys, place)
             vars(one)["place"] = place
@@ -278,6 +290,13 @@ class LoopLowering:
         taking = code(f"{item} = ALL[{at}]; {at} = {at} {'+-'[backwards]} 1", ALL=rebuilt(items))
         return LoweredLoop(first, test, [*taking, target], None, checks, limits, entry)
 
+    def _read_once(self, operands: Iterable[ast.expr]) -> set[str]:
+        """The operands that are names which the process reads in one place only."""
+        nodes = (node for part in self._body for node in ast.walk(part))
+        names = (node for node in nodes if isinstance(node, ast.Name))
+        reads = Counter(name.id for name in names if isinstance(name.ctx, ast.Load))
+        return {name for name in map(name_of, operands) if reads[name] == 1}
+
     def _unchanged(
         self, place: ast.expr, keys: str, *, always: bool, certain: str
     ) -> tuple[list[ast.stmt], list[ast.stmt], list[ast.stmt]]:
@@ -285,7 +304,8 @@ class LoopLowering:
 
         Python surely raises for a change of what is `certain`: the "size", the "elements", or "".
         """
-        name, text = self._names.constant, ast.unparse(self._node.iter)
+        name = self._names.constant
+        text = ast.unparse(self._node.iter)
         fixed = "True" if always else f"{name('has_fixed_keys', has_fixed_keys)}(PLACE)"
         noting = code(f"{keys} = ALL if {fixed} else []", ALL=_listed(place), PLACE=place)
 
@@ -296,7 +316,8 @@ class LoopLowering:
             return [standing_for(check, self._node.iter)]
 
         message = f"what `{text}` runs over has changed during the loop"
-        changed, size = f"ALL != {keys}", name("len", len)
+        changed = f"ALL != {keys}"
+        size = name("len", len)
         checks = failing(changed, f"{name('RuntimeError', RuntimeError)}({message!r})")
         unknown = f"{size}(ALL) == {size}({keys}) and {changed}" if certain else changed
         raised = name("UnfollowedChange", UnfollowedChange)

@@ -121,7 +121,8 @@ def reachable(
     first: FlowNode, passes: Callable[[FlowNode], bool] = lambda _: True
 ) -> Iterator[FlowNode]:
     """The nodes that one or more edges lead to. Only those that pass are left again."""
-    seen, todo = set[FlowNode](), list(first.edges())
+    seen = set[FlowNode]()
+    todo = list(first.edges())
     while todo:
         if (node := todo.pop()) not in seen:
             seen.add(node)

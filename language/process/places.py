@@ -163,7 +163,10 @@ class Places:
     """The expressions of one process. `spec_code` is all the syntax of its class."""
 
     def __init__(self, spec: type, names: ProcessScope, own: str, spec_code: Mentions) -> None:
-        self._spec, self._names, self.own, self._code = spec, names, own, spec_code
+        self._spec = spec
+        self._names = names
+        self.own = own
+        self._code = spec_code
         self._held: dict[str, Any] = {}
         self._trusts_classes = True
         self._source: ast.expr | None = None  # of the loop at hand, which tests its class
@@ -469,7 +472,8 @@ class Places:
             return False
         given = [*signature_of(function, follow_wrapped=False).parameters]
         inner = copy.copy(self)  # The names of the helper are not those of the process.
-        inner._names, inner._held = ProcessScope(parsed), {}
+        inner._names = ProcessScope(parsed)
+        inner._held = {}
         inner.own = given[0] if is_method and given else " "
         body = [*(assignment(one, expression(one)) for one in given), *parsed.node.body]
         returns = [one for part in body for one in within(part) if isinstance(one, ast.Return)]
@@ -513,7 +517,8 @@ class Places:
             return False  # A mention that only reads may change it.
         levels = 0
         while isinstance(node, ast.Subscript):
-            node, levels = node.value, levels + 1
+            node = node.value
+            levels = levels + 1
         match node:
             case ast.Attribute(ast.Name(self.own), name):
                 if isinstance(member := value_of(self._spec, name), property):

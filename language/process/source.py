@@ -205,7 +205,8 @@ class ProcessScope:
     @contextlib.contextmanager
     def inside(self, function: ParsedFunction) -> Iterator[None]:
         """Within it, new locals belong to a call of this function."""
-        before, self._depth = self._depth, function.depth
+        before = self._depth
+        self._depth = function.depth
         try:
             yield
         finally:
@@ -238,7 +239,8 @@ class ProcessScope:
 
     def body(self, function: ParsedFunction, same: Mapping[str, ast.expr]) -> list[ast.stmt]:
         """The statements of a function in this scope. Some parameters are the `same` as others."""
-        own, every = function.locals, list(ast.walk(function.node))
+        own = function.locals
+        every = list(ast.walk(function.node))
         taken = {o.arg for one in function.node.body for o in ast.walk(one) if type(o) is ast.arg}
         binding = (one for one in every if hasattr(one, "ctx") or binding_field(one))
         inner = taken.union(*map(bound_in, binding)) - own
@@ -279,7 +281,8 @@ class ProcessScope:
         return found
 
     def _outer(self, function: ParsedFunction, name: str, at: ast.AST) -> str:
-        python, value = function.python, function.outer(name)
+        python = function.python
+        value = function.outer(name)
         at_home = python.__globals__ is self.main.python.__globals__
         hidden = name in (*self.locals, *self.enclosed, *python.__code__.co_freevars)
         is_parameter = type_parameters(self.main.python, self.main.owner).get(name, at) is value

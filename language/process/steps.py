@@ -35,7 +35,9 @@ class StepCodeWriter:
         arrive: Callable[[FlowNode, Used], list[ast.stmt]],
         enter: Callable[[FlowNode], list[ast.stmt]],
     ) -> None:
-        self.names, self.arrive, self.enter = names, arrive, enter
+        self.names = names
+        self.arrive = arrive
+        self.enter = enter
         self.next = names.local("next", "next_block")
         self._numbers: dict[FlowNode, int] = {}
         self.targets: set[FlowNode] = set()  # the nodes that come after a test of a number
@@ -67,9 +69,12 @@ class _AcyclicRegion:
     """A step, or a round of the loop of a `head`. With each inner loop as a node, it is acyclic."""
 
     def __init__(self, step: StepCodeWriter, first: FlowNode, head: LoopHeader | None) -> None:
-        self._step, self._first, self._head = step, first, head
+        self._step = step
+        self._first = first
+        self._head = head
         self._waiting: dict[FlowNode, Used] = {}  # the nodes that have been jumped to
-        self._depth, self._tested = 0, False
+        self._depth = 0
+        self._tested = False
 
     def _is_outside(self, node: FlowNode) -> bool:
         head = self._head
@@ -77,7 +82,8 @@ class _AcyclicRegion:
 
     @cached_property
     def _edges(self) -> dict[FlowNode, list[FlowNode]]:
-        found, todo = dict[FlowNode, list[FlowNode]](), [self._first]
+        found = dict[FlowNode, list[FlowNode]]()
+        todo = [self._first]
         for node in todo:
             if not (node in found or _arrives(node) or self._is_outside(node)):
                 cycle = self._step.cycle(node)
@@ -149,7 +155,8 @@ class _AcyclicRegion:
         return any(handler.name in mentioned(one) for one in ahead)
 
     def _loop(self, head: LoopHeader, cycle: set[FlowNode], used: Used) -> list[ast.stmt]:
-        step, exits = self._step, self._edges[head]
+        step = self._step
+        exits = self._edges[head]
         made: Any = ast.While(ast.Constant(True), [], [])
         if head.rounds and exits:  # A `for` has no `while_limit` in compiled code.
             turn = step.names.local((head, "turn"), "turn")
@@ -159,7 +166,8 @@ class _AcyclicRegion:
         step.targets.update(exits)
         rest: list[ast.stmt] = []
         for node in reversed(exits):
-            path, test = self._path(node, used), expression(f"{step.next} == {step.number(node)}")
+            path = self._path(node, used)
+            test = expression(f"{step.next} == {step.number(node)}")
             rest = _filled(ast.If(test, [], []), [path, rest]) if rest else path
         return [standing_for(made, head.statement), *rest]
 

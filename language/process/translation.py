@@ -66,7 +66,9 @@ class ProcessTranslator:
     def __init__(
         self, name: str, graph: ControlFlowGraph, watched: Collection[str], initial: str
     ) -> None:
-        self.name, self.graph, self.own = name, graph, graph.own
+        self.name = name
+        self.graph = graph
+        self.own = graph.own
         self.main = graph.names.main
         given = frozenset({graph.own, *graph.parameters})
         self.watched = {one for one in watched if one in graph.names.locals - given}
@@ -104,7 +106,8 @@ class ProcessTranslator:
 
     def _places(self, initial: str) -> Iterator[tuple[str, ProgramPoint]]:
         unnamed: dict[str, list[SourceSpan]] = {}
-        taken, members = {ENDED}, {*MEMBERS, *self.locals}
+        taken = {ENDED}
+        members = {*MEMBERS, *self.locals}
         for stop, names in self.live.items():
             span = stop.calls[-1]
             if stop.name == ENDED:
@@ -188,7 +191,8 @@ class ProcessTranslator:
         return made
 
     def _watching(self, keys: str, collection: ast.expr) -> ast.expr:
-        call, key = self.graph.names.constant("watch_loop", watch_loop), self.graph.parameters
+        call = self.graph.names.constant("watch_loop", watch_loop)
+        key = self.graph.parameters
         given = f"{self.table.variable(keys)!r}, ({', '.join(key)})"
         return expression(f"{call}({given}, lambda: ALL)", ALL=rebuilt(collection))
 
@@ -198,7 +202,8 @@ class ProcessTranslator:
         loads = code("\n".join(f"{name} = {self.slot(name)}" for name in read))
         watching = ast.Expr(self._watching(noted.keys, noted.collection))
         made: list[Any] = [self.method("announce", [*loads, watching])]
-        kept, key = self.slot(noted.keys), ", ".join(self.graph.parameters)
+        kept = self.slot(noted.keys)
+        key = ", ".join(self.graph.parameters)
         every = f"for {key} in {self.own}.{self.table.variable()}"
         # Within a step, the state does not show the locals that the place may need.
         tests = {"is_running": kept, "is_changed": kept if read else f"{kept} and ALL != {kept}"}
@@ -282,13 +287,16 @@ class ProcessTranslator:
 
     def variables(self, counters: Collection[str]) -> Iterator[tuple[str, Any, Any]]:
         """The name, annotation and initial value of each variable. `counters` are further ones."""
-        keys, hints = self.key_types(), self.annotated()
+        keys = self.key_types()
+        hints = self.annotated()
         key = keys[0] if len(keys) == 1 else GenericAlias(tuple, tuple(keys))
         values = [*self.table.places, *counters, *[_RUNNING] * self.moves_itself]
         hints["pc"] = Literal[tuple(dict.fromkeys(values))]
         for local in ("pc", *self.locals):
-            hint, value = hints.get(local, Any), self.table.initial if local == "pc" else None
+            hint = hints.get(local, Any)
+            value = self.table.initial if local == "pc" else None
             if keys:
                 # A `Map` is the faster, but would copy what a local holds.
-                hint, value = GenericAlias(Map if local == "pc" else dict, (key, hint)), each(value)
+                hint = GenericAlias(Map if local == "pc" else dict, (key, hint))
+                value = each(value)
             yield self.table.variable(local), hint, value

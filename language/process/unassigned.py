@@ -16,7 +16,8 @@ from .source import ProcessScope, bound_in, code, expression, rebuilt, standing_
 
 def track_assignments(nodes: Iterable[FlowNode], name: str, names: ProcessScope) -> None:
     """Give a local its flag. One that is bound in another way than by a statement gets none."""
-    nodes, tracker = list(nodes), _Tracker(name, names)
+    nodes = list(nodes)
+    tracker = _Tracker(name, names)
     parts = [one for node in nodes for one in getattr(node, "statements", ())]
     parts += [node.statement for node in nodes if isinstance(node, BranchNode)]
     others = ast.NamedExpr, ast.pattern, ast.Delete, ast.withitem, ast.ExceptHandler
@@ -37,11 +38,13 @@ def track_assignments(nodes: Iterable[FlowNode], name: str, names: ProcessScope)
 
 class _Tracker(ast.NodeTransformer):
     def __init__(self, name: str, names: ProcessScope) -> None:
-        self._name, self.flag = name, names.local((name, "assigned"), f"{name}_assigned")
+        self._name = name
+        self.flag = names.local((name, "assigned"), f"{name}_assigned")
         self._test = f"{names.constant('is_assigned', is_assigned)}({self.flag}, {name!r})"
 
     def _read(self, at: ast.AST) -> ast.expr:
-        test, value = expression(self._test), standing_for(expression(self._name), at)
+        test = expression(self._test)
+        value = standing_for(expression(self._name), at)
         return standing_for(ast.IfExp(standing_for(test, at), value, rebuilt(value)), at)
 
     def visit(self, node: ast.AST) -> Any:

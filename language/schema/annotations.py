@@ -184,7 +184,8 @@ class TypeResolver(TypeTables):
         """True for an annotation that values of many types fit."""
         if isinstance(annotation, typing.TypeVar):
             return annotation not in self.type_variables and annotation.__bound__ is None
-        origin, args = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+        origin = typing.get_origin(annotation) or annotation
+        args = typing.get_args(annotation)
         bare = not args and origin in (list, set, frozenset, tuple, dict, deque, abc.Sequence)
         return bare or origin in _VAGUE or any(map(self.is_vague, args))
 
@@ -325,7 +326,8 @@ class TypeResolver(TypeTables):
             raise AnnotationError(f"{name} contains itself", advice)
         if objection := records.why_not_record(annotation):
             raise AnnotationError(*objection)
-        hints, spelled = _hints(annotation), records.spelling(annotation)
+        hints = _hints(annotation)
+        spelled = records.spelling(annotation)
         single = spelled in ("", "dataclass") and records.family(annotation) == [annotation]
         link = recursive_records.link_in(annotation, hints) if single else None
         self._open.append(annotation)
@@ -338,7 +340,8 @@ class TypeResolver(TypeTables):
             self._open.pop()
         made = RecordType(name, fields, spelled)
         made = recursive_records.unrolled(self, annotation, made, link) if link else made
-        self.record_types[name], self.records[name] = made, annotation
+        self.record_types[name] = made
+        self.records[name] = annotation
         if records.is_special(annotation):
             self.features.add(SpecFeature.SPECIAL)
         if is_mutable(made):
@@ -441,7 +444,8 @@ class TypeResolver(TypeTables):
         if base is int and (ranges or limits):
             if len(ranges) != 1:
                 raise AnnotationError("an int needs one between(...)")
-            low, high = self.integer(ranges[0].low), self.integer(ranges[0].high)
+            low = self.integer(ranges[0].low)
+            high = self.integer(ranges[0].high)
             if low > high:
                 raise AnnotationError(f"between({low}, {high}) is empty")
             if low < -MAX_INT or high > MAX_INT:
@@ -500,7 +504,8 @@ class TypeResolver(TypeTables):
             case ast.UnaryOp(op=ast.USub(), operand=operand):
                 return -self._evaluate(operand, text)
             case ast.BinOp(left=left, op=operator, right=right):
-                a, b = self._evaluate(left, text), self._evaluate(right, text)
+                a = self._evaluate(left, text)
+                b = self._evaluate(right, text)
                 match operator:
                     case ast.Add():
                         return a + b

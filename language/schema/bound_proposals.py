@@ -52,7 +52,8 @@ class ObservedValueRanges:
 
     def _visit(self, hint: Any, value: Value, site: Site) -> None:
         base, bounds = _split(hint)
-        origin, arguments = typing.get_origin(base), typing.get_args(base)
+        origin = typing.get_origin(base)
+        arguments = typing.get_args(base)
         if value is None:
             return
         if origin in _UNIONS:

@@ -113,7 +113,8 @@ def _check_record(value: Any, place: StoreTarget) -> Value:
         if variant.name == INFINITY.name and value == math.inf:
             return PlusInfinity()
         if is_instance(value, variant) and is_record_class(type(value)):
-            fields, same = [], True
+            fields = []
+            same = True
             for field, inner in variant.fields:
                 given = getattr(value, field)
                 checked = check(given, place.of(inner, f"{variant.name}.{field}"))
@@ -181,7 +182,8 @@ def _check_map(value: Any, place: StoreTarget, kind: types.MapType) -> FrozenMap
 
 def _check_entries(value: Any, place: StoreTarget) -> Value:
     assert isinstance(place.type, types.RecordType)
-    name, kinds = place.type.name, dict(place.type.fields)
+    name = place.type.name
+    kinds = dict(place.type.fields)
     cls = place.universe.records[name]
     if not isinstance(value, Mapping) or set(value) != set(field_names(cls)):
         raise TypeError(f"{place.subject}: {value!r} is not a {name}")

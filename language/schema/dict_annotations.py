@@ -23,7 +23,8 @@ def resolved(
     resolver: TypeTables, annotation: Any, capacity: int | None, *, hint: bool
 ) -> types.DictType:
     """The type of a dict annotation. A mere hint leaves the family to the value."""
-    origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+    origin = typing.get_origin(annotation) or annotation
+    arguments = typing.get_args(annotation)
     arguments += (int,) * (origin is Counter)
     if len(arguments) != 2:
         advice = f"write {origin.__name__}[Node{'' if origin is Counter else ', int'}], say"
@@ -71,7 +72,9 @@ def as_initial(kind: types.Type, value: object) -> types.Type:
     if not isinstance(value, abc.Mapping) and kind.family == ORDERED:
         family = ORDERED
     elif not isinstance(value, abc.Mapping) and kind.spelled == "Counter":
-        family, default = "Counter", 0
+        family = "Counter"
+        default = 0
     elif not isinstance(value, abc.Mapping) and kind.spelled == "defaultdict":
-        family, default = "defaultdict", _ZEROS.get(type(inner), EmptyCollection())
+        family = "defaultdict"
+        default = _ZEROS.get(type(inner), EmptyCollection())
     return dict_of(kind.key, inner, kind.capacity, family, default)

@@ -27,7 +27,9 @@ Path = tuple[str, ...]
 
 ANY = "<any>"
 """Begins the facts about the further variants of `Any`."""
-_KEY, _LIST, _TUPLE = "<key>", "<list>", "<tuple>"
+_KEY = "<key>"
+_LIST = "<list>"
+_TUPLE = "<tuple>"
 _DEEPEST = 10
 _FAMILIES = SETS, SEQUENCES, DICTS
 
@@ -105,7 +107,8 @@ def path_of(box: types.RecordType) -> Path:
 
 def variant(resolver: TypeTables, path: Path) -> types.RecordType:
     """The variant for the collections at a path."""
-    kind, name = _type(resolver, path), "".join(f"{one.strip('<>')}_" for one in path[::-1])
+    kind = _type(resolver, path)
+    name = "".join(f"{one.strip('<>')}_" for one in path[::-1])
     plain: type = (
         FrozenSet if isinstance(kind, types.SetType) else Row if types.is_tuple(kind) else FrozenSeq
     )

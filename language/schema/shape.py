@@ -233,7 +233,8 @@ def _evaluated(attribute: DeclaredAttribute, parameters: Mapping[str, Any]) -> A
 
 def _derived(attribute: DeclaredAttribute, parameters: Mapping[str, Any]) -> Any:
     """The value of a constant that reads parameters."""
-    value, name = _evaluated(attribute, parameters), attribute.name
+    value = _evaluated(attribute, parameters)
+    name = attribute.name
     if holds_nodes(value):
         message = f"no step changes {name}, and a constant cannot hold nodes"
         raise DeclarationError(message, attribute.owner, name, attribute.value.as_property(name))
@@ -247,7 +248,8 @@ def _computed(
     parameters: Mapping[str, Any],
 ) -> VariableSchema:
     """A variable, whose initial value may read parameters."""
-    source, name = attribute.value, attribute.name
+    source = attribute.value
+    name = attribute.name
     if not isinstance(source, ComputedDefault):
         return _variable(attribute, resolver, starts)
 
@@ -264,10 +266,13 @@ def _computed(
 
 
 def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool) -> VariableSchema:
-    name, owner = attribute.name, attribute.owner
-    value, durability = attribute.value, Durability.PLAIN
+    name = attribute.name
+    owner = attribute.owner
+    value = attribute.value
+    durability = Durability.PLAIN
     if isinstance(value, InitialValue):
-        value, durability = value.value, value.durability
+        durability = value.durability
+        value = value.value
     if isinstance(value, dataclasses.Field):
         value = field_default(value)
     unset = value is MISSING or value is dataclasses.MISSING

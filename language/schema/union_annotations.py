@@ -65,7 +65,8 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
             return None
         return _registered(resolver, cls, RecordType(f"{kind.name}_", (("real", kind),), "plain"))
     if is_string(kind):
-        cls, kind = Text, resolver.resolve(str)
+        cls = Text
+        kind = resolver.resolve(str)
     elif isinstance(kind, NodeType):
         resolver.capacities.mixed_sorts.add(kind.sort.name)
         return _node_variant(resolver, kind)

@@ -76,9 +76,11 @@ def _written(loop: SourceSpan | None, change: SourceSpan | None) -> _LoopSource 
     kept, tests = found
     match kept:
         case ast.Assign(targets=[target]) | ast.AnnAssign(target=target):
-            place, appended = ast.unparse(target), False
+            place = ast.unparse(target)
+            appended = False
         case ast.Expr(value=ast.Call(func=ast.Attribute(value=target, attr="append"))):
-            place, appended = ast.unparse(target), True
+            place = ast.unparse(target)
+            appended = True
         case _:
             return None
     names = (one for one in ast.walk(tree) if isinstance(one, ast.Name))

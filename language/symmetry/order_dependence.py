@@ -284,7 +284,8 @@ class _AsymmetryFinder:
             case nodes.Comprehension():
                 self._fold(expr, known, wanted)
             case nodes.Do(_, body, result):
-                before, self.of_step = self.of_step, False
+                before = self.of_step
+                self.of_step = False
                 known = self.block(body, known, partial(locals_read, result))
                 self.value(result, known, wanted)
                 self.of_step = before

@@ -52,9 +52,11 @@ def assuming(root: N, full: Mapping[str, list[Type]]) -> N:
             return replace(node, steps=tuple(steps))
         if not dicts.is_item(node):
             return node
-        outer, depth = node.args[0], 0
+        outer = node.args[0]
+        depth = 0
         while isinstance(outer, Apply) and outer.op is Op.GET:
-            outer, depth = outer.args[0], depth + 1
+            outer = outer.args[0]
+            depth = depth + 1
         there = isinstance(outer, Var) and is_there(outer.name, depth, node.args[1])
         return replace(node, name=dicts.KNOWN) if there else node
 

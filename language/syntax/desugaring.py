@@ -33,7 +33,8 @@ def flattened(function: ast.FunctionDef, parts: frozenset[tuple[str, str]]) -> a
         match node:
             case ast.Attribute(ast.Attribute(ast.Name() as spec, part), member):
                 if (part, member) in parts:
-                    node.value, node.attr = spec, f"{part}_{member}"
+                    node.value = spec
+                    node.attr = f"{part}_{member}"
     return made
 
 

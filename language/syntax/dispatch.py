@@ -62,7 +62,8 @@ def _forward(function: ast.FunctionDef, block: list[ast.stmt], at: int) -> None:
                     used = getattr(call.func, "id", "")
             uses = (getattr(one, "id", "") == name for one in ast.walk(function))
             if used == name and _picks(value) and sum(uses) == 2:
-                call.func, block[at] = value, ast.copy_location(ast.Pass(), block[at])
+                call.func = value
+                block[at] = ast.copy_location(ast.Pass(), block[at])
 
 
 def _branched(node: ast.stmt) -> ast.stmt:

@@ -263,7 +263,8 @@ def is_only_iterated(function: ast.FunctionDef, name: str) -> bool:
 
 def is_only_searched(function: ast.FunctionDef, node: ast.expr) -> bool:
     """True if the class of a collection cannot show, as in `for x in d.get(k, ())`."""
-    parents, node = parents_in(function), _as_written(function, node)
+    parents = parents_in(function)
+    node = _as_written(function, node)
     return node in parents and (
         getattr(parents[node], "iter", None) is node or _is_orderless(parents, node, lambda _: True)
     )

@@ -39,7 +39,8 @@ def _parameters(function: Any) -> list[tuple[str, object, int]]:
 def objection(function: Any) -> tuple[str, str] | None:
     """The reason why a wrapper cannot be translated, with advice; None if it can."""
     while is_wrapper(function):
-        inner, code = function.__wrapped__, function.__code__
+        inner = function.__wrapped__
+        code = function.__code__
         stores = (one.argval for one in dis.get_instructions(code) if one.opname == "STORE_DEREF")
         if kept := [name for name in stores if name in code.co_freevars]:
             message = f"{code.co_name} keeps {kept[0]} between calls, outside the state"
@@ -47,7 +48,8 @@ def objection(function: Any) -> tuple[str, str] | None:
                 f"{REDEFINE}{code.co_name} to use a variable, `self.{kept[0]}`"
             )
         if not inspect.isfunction(inner) or _parameters(function) != _parameters(inner):
-            own, wanted = code.co_name, signature_of(inner)
+            own = code.co_name
+            wanted = signature_of(inner)
             bare = (one.replace(annotation=one.empty) for one in wanted.parameters.values())
             head = wanted.replace(parameters=list(bare), return_annotation=wanted.empty)
             message = f"{own} does not have the parameters of {function.__name__}, which it wraps"

@@ -74,7 +74,8 @@ class TlaBodyWriter(TlaExpressionWriter):
     def done(self, expr: Do, scope: TlaScope) -> Term:
         """The value of an inlined helper."""
         inner = scope.branch()
-        checks, value = self.run(expr.body, inner), self.value(expr.result, inner)
+        checks = self.run(expr.body, inner)
+        value = self.value(expr.result, inner)
         if checks == TRUE:
             return value
         return checks if value == TRUE else IfThenElse(checks, value, FALSE)
@@ -226,7 +227,8 @@ class TlaBodyWriter(TlaExpressionWriter):
 
     def _either(self, stmt: If, scope: TlaScope) -> Term:
         condition = scope.held("condition", self.value(stmt.condition, scope))
-        first, second = scope.branch(), scope.branch()
+        first = scope.branch()
+        second = scope.branch()
         required = self.run(stmt.then, first), self.run(stmt.orelse, second)
         if _never(required[0]):
             scope.become(second)

@@ -97,7 +97,8 @@ def _between(words: TlaNotation, low: int, high: int) -> Term:
     """The numbers between bounds, in a way in which TLC neither lists them nor reads large ones."""
     name = words.names.bound("n")
     number = TlaName(name)
-    above, below = InfixOp("<=", _computed(low), number), InfixOp("<=", number, _computed(high))
+    above = InfixOp("<=", _computed(low), number)
+    below = InfixOp("<=", number, _computed(high))
     if low < -LARGEST:
         above = InfixOp("=>", InfixOp("<", number, _number(-LARGEST)), above)
     if high > LARGEST:

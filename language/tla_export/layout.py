@@ -14,7 +14,8 @@ from itertools import groupby
 from . import terms
 
 WIDTH = 100
-_OPEN, _ATOM = 0, 200  # binds least: it ends where its surroundings do; binds most
+_OPEN = 0  # binds least: it ends where its surroundings do
+_ATOM = 200  # binds most
 _BINDS = {
     "->": (5, 5), "=>": (10, 10), "<=>": (20, 20), "\\/": (30, 30), "/\\": (30, 30),
     "~": (40, 40), "UNCHANGED": (40, 150),
@@ -109,7 +110,8 @@ def text(term: terms.Term) -> str:
 
 def _together(term: terms.Quantifier) -> tuple[str, terms.Term]:
     """The variables of quantifiers that follow each other, and what is said of them."""
-    bounds, body = [term.bound], term.body
+    bounds = [term.bound]
+    body = term.body
     while isinstance(body, terms.Quantifier) and body.quantifier == term.quantifier != "CHOOSE":
         if any(terms.occurrences(body.bound.source)[bound.name] for bound in bounds):
             break

@@ -67,9 +67,11 @@ class TlaLoopDomain:
         change = one.new
         match change:
             case terms.IfThenElse(when, then, one.old):
-                condition, change = when, then
+                condition = when
+                change = then
             case terms.IfThenElse(when, one.old, orelse):
-                condition, change = terms.negation(when), orelse
+                condition = terms.negation(when)
+                change = orelse
         if one.old not in terms.names(condition):
             match change:
                 case terms.InfixOp("\\cup" | "\\" as operator, one.old, more):
@@ -103,12 +105,16 @@ class TlaLoopDomain:
     ) -> terms.Term | None:
         """A function of which each round changes the value at its own key; None if it is not so."""
         ((path, value),) = change.updates
-        key, place, kind = path[-1], one.first, one.kind
+        key = path[-1]
+        place = one.first
+        kind = one.kind
         mine: terms.Term = one.old
         for step in path[:-1]:
             if not isinstance(kind, MapType) or {key, one.old} & terms.names(step):
                 return None
-            place, mine, kind = terms.applied(place, step), terms.TlaApply(mine, step), kind.value
+            place = terms.applied(place, step)
+            mine = terms.TlaApply(mine, step)
+            kind = kind.value
         there = terms.replaced(value, terms.TlaApply(mine, key), terms.applied(place, key))
         repeated = isinstance(self.collection, SeqType) and there != value
         if not isinstance(kind, MapType) or one.old in terms.names(there) or repeated:

@@ -249,7 +249,8 @@ class _TlaModuleWriter:
 
     def _refinement(self, item: Refinement, abstract: _TlaModuleWriter, module: str) -> list[str]:
         """The abstract module with terms for its variables, and that this one behaves as it."""
-        theirs, ours = abstract.words, self.words
+        theirs = abstract.words
+        ours = self.words
         scope = self.now()
         given: dict[str, terms.Term] = {
             constant: terms.TlaName(ours.sorts[name]) for name, constant in theirs.sorts.items()
@@ -317,7 +318,8 @@ class _TlaModuleWriter:
         return "".join([*notes, self._configuration(first, rest)]), further
 
     def _constants(self) -> list[str]:
-        constants, called = [], set[str]()
+        constants = []
+        called = set[str]()
         for sort in self.spec.sorts:
             name = free(identifier(singular(sort.name)), called)  # a model value is one everywhere
             called.add(name)

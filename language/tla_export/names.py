@@ -82,7 +82,8 @@ def plain(name: str) -> str:
 
 def free(name: str, taken: Collection[str]) -> str:
     """The name, numbered where it is taken."""
-    number, found = 1, name
+    number = 1
+    found = name
     while found in taken:
         number += 1
         found = identifier(f"{name}_{number}")  # WF_2 would begin with a word of the language

@@ -79,7 +79,8 @@ class TlaTemporalWriter:
     """
 
     def __init__(self, host: TlaModuleContext, checked: Collection[str]) -> None:
-        self.host, self.words = host, host.bodies.words
+        self.host = host
+        self.words = host.bodies.words
         self.claims = [item for item in host.spec.properties if item.kind.of_runs]
         self.nodes: dict[Node, str] = {}
         define = self.words.names.define

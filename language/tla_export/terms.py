@@ -179,7 +179,8 @@ Term = (
 Update = tuple[tuple[Term, ...], Term]
 """A path into a function, and the new value there."""
 
-TRUE, FALSE = TlaName("TRUE"), TlaName("FALSE")
+TRUE = TlaName("TRUE")
+FALSE = TlaName("FALSE")
 OLD = TlaName("@")
 
 

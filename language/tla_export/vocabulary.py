@@ -142,7 +142,8 @@ class TlaNotation:
         """Rename fields by which TLC could not compare two records of a union."""
         for position, later in enumerate(union.variants):
             for earlier in union.variants[:position]:
-                ours, theirs = self._fields[_key(later)], self._fields[_key(earlier)]
+                ours = self._fields[_key(later)]
+                theirs = self._fields[_key(earlier)]
                 if set(ours.values()) != set(theirs.values()):
                     continue
                 kinds = {theirs[field]: inner for field, inner in earlier.fields}

@@ -49,7 +49,8 @@ class Node:
 
     def __init__(self, sort: NodeSort | Node, index: int = 0) -> None:
         if isinstance(sort, Node):  # NOTE(mixed)
-            index, sort = sort.index, sort.sort
+            index = sort.index
+            sort = sort.sort
         self.sort: NodeSort = sort
         self.index: int = index
         self._hash = hash((sort.name, index))

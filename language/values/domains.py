@@ -125,7 +125,8 @@ def _options(inner: types.Type, universe: Universe) -> Iterator[Value]:
 
 def _maps(key: types.Type, value: types.Type, universe: Universe) -> Iterator[Value]:
     keys = list(values_of(key, universe))
-    few, kinds = types.cardinality(value) <= LISTED, [value] * len(keys)
+    few = types.cardinality(value) <= LISTED
+    kinds = [value] * len(keys)
     rows = product(values_of(value, universe), repeat=len(keys)) if few else _rows(kinds, universe)
     for values in rows:
         yield FrozenMap(zip(keys, values, strict=True))

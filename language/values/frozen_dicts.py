@@ -126,7 +126,10 @@ class _ReverseSortKey(tuple[Any, ...]):
     """A sort key for the opposite order."""
 
     __slots__ = ()
-    __lt__, __gt__, __le__, __ge__ = tuple.__gt__, tuple.__lt__, tuple.__ge__, tuple.__le__
+    __lt__ = tuple.__gt__
+    __gt__ = tuple.__lt__
+    __le__ = tuple.__ge__
+    __ge__ = tuple.__le__
 
 
 CLASSES: dict[str, type[FrozenDict]] = {

@@ -121,7 +121,9 @@ class BaseCore(Generic[E_co]):
             hint = f" (did you mean {close[0]!r}?)" if close else ""
             listed = ", ".join(known) or "none"
             raise UnknownOptionError(f"no option {unknown[0]!r}{hint}: there are {listed}")
-        core.__first, core.__running, core.__time = first, False, setup.now
+        core.__first = first
+        core.__running = False
+        core.__time = setup.now
         return core
 
     def handle(self, event: object) -> Sequence[E_co]:
@@ -207,7 +209,9 @@ class BaseCore(Generic[E_co]):
         effects = self._start()
         if self.__running is None:
             return effects
-        first, self.__first, self.__running = self.__first, (), True
+        first = self.__first
+        self.__first = ()
+        self.__running = True
         return (*first, *effects)
 
     def __tick(self, event: Clock) -> Sequence[Any]:

@@ -36,7 +36,8 @@ class FlawedVariant:
         """Register the class as the flawed variant of `of`."""
         super().__init_subclass__(**options)
         if of is not None:
-            of._flawed_variant, cls._correct = cls, of
+            of._flawed_variant = cls
+            cls._correct = of
 
     def has(self, flaw: Hashable) -> bool:
         """True if a flaw is switched on."""

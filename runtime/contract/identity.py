@@ -138,7 +138,9 @@ class NodeIdentity:
             self.generations[theirs.node] = theirs.generation
         if self.may_lose_data and theirs.your_generation > self.generation:
             self.generations[self.node] = theirs.your_generation
-        known, said, before = self.cluster, theirs.cluster, self.met.get(theirs.node, "")
+        known = self.cluster
+        said = theirs.cluster
+        before = self.met.get(theirs.node, "")
         # A node that returns with a new folder takes the place of the one it was founded with.
         is_new = self.greeting(theirs.node).is_new
         folders = known.folders | said.folders if is_new else said.folders | known.folders
@@ -150,7 +152,8 @@ class NodeIdentity:
     def _is_one_cluster(
         self, mine: PeerGreeting, theirs: PeerGreeting, shared: set[str], differing: set[str]
     ) -> bool:
-        ours, others = mine.cluster.founders, theirs.cluster.founders
+        ours = mine.cluster.founders
+        others = theirs.cluster.founders
         if self.same_founders and ours and others and ours != others:
             return False
         if differing - {one.node for one in (mine, theirs) if one.is_new}:

@@ -77,7 +77,8 @@ def _reader(kind: Any) -> _Reader:
     """A function that converts parsed JSON to a type, or raises."""
     members = alternatives(kind)
     kind = kind if members[1:] else members[0]
-    origin, arguments = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    arguments = get_args(kind)
     if kind in (str, int, bool):
         return partial(_expect, kind)
     if _is_null(kind):

@@ -27,7 +27,8 @@ class MessageCodec:
         self._kind = messages
         self._check = checker(messages)
         # A union has names, so the form of a message stays when a protocol gains a second one.
-        self._write, self._read = writer(messages | None), reader(messages | None)
+        self._write = writer(messages | None)
+        self._read = reader(messages | None)
 
     def encode(self, message: object) -> bytes:
         """The message as JSON. Raises LocalError for one that `decode` would refuse."""

@@ -72,7 +72,8 @@ def writer(kind: Any) -> Callable[[Any], Any]:
 @cache
 def reader(kind: Any) -> Callable[[Any], Any]:
     """The inverse of `writer`, which also takes bytes in base64. Raises ValueError."""
-    build, check = _DecoderCompiler().compile(kind), checker(kind)
+    build = _DecoderCompiler().compile(kind)
+    check = checker(kind)
 
     def read(data: Any) -> Any:
         try:

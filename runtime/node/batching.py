@@ -52,18 +52,23 @@ class RequestBatcher(Generic[T]):
     def _go_on(self) -> None:
         if self._lingering is not None:
             self._lingering.cancel()
-        self._busy, self._expected, self._lingering = True, 0, None
+        self._busy = True
+        self._expected = 0
+        self._lingering = None
         self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
 
     def _next(self) -> None:
-        self._open, items, budget = [], [], BYTES
+        self._open = []
+        items = []
+        budget = BYTES
         while self._waiting and budget > 0:
             request, item, size = self._waiting.popleft()
             if not request.done:
                 self._open.append(request)
                 items.append(item)
                 budget -= size
-        self._busy, self._began = bool(items), monotonic()
+        self._busy = bool(items)
+        self._began = monotonic()
         self._is_full = budget <= 0
         if items:
             self._begin(self._open, items, self._done)

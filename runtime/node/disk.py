@@ -71,9 +71,11 @@ class DataFolder:
         met = {name: one.decode("latin-1") for name, one in self.folders.items()}
         own = met.pop(node)
         if clusters:
-            founders, folders = tuple(clusters[-1]["founders"]), clusters[-1]["folders"]
+            founders = tuple(clusters[-1]["founders"])
+            folders = clusters[-1]["folders"]
         else:  # Version 1 does not say which peers are founders, so all that it has met count.
-            founders, folders = self.founders, met and met | {node: own}
+            founders = self.founders
+            folders = met and met | {node: own}
         if self.founders and not lost_data:
             folders = {node: own} | folders
         self.identity = NodeIdentity(node, own, ClusterIdentity(founders, dict(folders)), met)
@@ -91,7 +93,8 @@ class DataFolder:
         cluster = self.identity.cluster
         entry = {"version": _VERSION, "founders": [*cluster.founders], "folders": cluster.folders}
         if entry != self._stored:
-            self._stored, self.must_force = entry, True
+            self._stored = entry
+            self.must_force = True
             self.log.discard(_CLUSTER)
             self.log.append(_CLUSTER, json.dumps(entry).encode(), forced=False)
         if self.identity.generations != self._generations:
@@ -127,7 +130,8 @@ class LogPartition:
     """One core's part of the log, as a `RecordLog`. The node forces it before anything leaves."""
 
     def __init__(self, disk: DataFolder, core: str) -> None:
-        self._disk, self._core = disk, core
+        self._disk = disk
+        self._core = core
         self._prefix = f"{_APART}{core}{_APART}"
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
@@ -144,7 +148,8 @@ class LogPartition:
         """The core's entries, oldest first."""
         if self._core not in self._disk.cores:
             return ()
-        entries, prefix = self._disk.log.entries(), self._prefix
+        entries = self._disk.log.entries()
+        prefix = self._prefix
         return tuple((key[len(prefix) :], one) for key, one in entries if key.startswith(prefix))
 
     def discard(self, key: str) -> None:

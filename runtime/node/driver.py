@@ -31,7 +31,8 @@ _STATUS = {
     contract.RefusalReason.BUSY: 503,
     contract.RefusalReason.UNKNOWN: 504,
 }
-_pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
+_pack = msgspec.msgpack.Encoder().encode
+_unpack = msgspec.msgpack.Decoder().decode
 _Deferred = tuple[Callable[[Any], None], Any]
 
 
@@ -51,7 +52,9 @@ class CoreDriver:
     ) -> None:
         """`send` takes the name of the sending core, the receiver, and the encoded message."""
         self.loop = asyncio.get_running_loop()
-        self.disk, self.events, self.send = disk, events, send
+        self.disk = disk
+        self.events = events
+        self.send = send
         self.random = Random(None if config.seed is None else f"{config.seed} {config.name}")
         self.tick = config.timeout / USUAL_TIMEOUT / 1000
         """The seconds in one millisecond of the cores."""
@@ -97,9 +100,13 @@ class CoreDriver:
 
     def commit(self) -> None:
         """Write the group's lines and records, then carry out its other effects."""
-        group, self._waiting, self._is_due = self._waiting, [], False
-        log, began = self.disk.log, monotonic()
-        forces, self.disk.must_force = self.disk.must_force and log.unforced > 0, False
+        group = self._waiting
+        self._waiting = []
+        self._is_due = False
+        log = self.disk.log
+        began = monotonic()
+        forces = self.disk.must_force and log.unforced > 0
+        self.disk.must_force = False
         self.events.write(log.writes + forces)
         if forces:
             log.force()
@@ -143,7 +150,8 @@ class HostedCore(Generic[C]):
         """The milliseconds that must pass before the core is told the time again."""
         self.admits: Callable[[Any], bool] = lambda _: True
         """Says if the core is to get a message. If not, the message counts as lost."""
-        self._driver, self._part = driver, name.partition("/")[2]
+        self._driver = driver
+        self._part = name.partition("/")[2]
         self._calls: dict[Hashable, Done] = {}
         self._ids = count()
         self._now = int(monotonic() / driver.tick)

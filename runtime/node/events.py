@@ -39,7 +39,9 @@ class NodeEventLog:
         self._heard: dict[str, int] = {}
         self._unnoted: dict[str, int] = {}
         self._writes = writes
-        self._folder, self._node, self._most = folder, node, most
+        self._folder = folder
+        self._node = node
+        self._most = most
         self._lines: list[dict[str, Any]] = []
         self._file = open(folder / "events.ndjson", "a+b", buffering=0)  # noqa: SIM115
         self._budget = most // 2
@@ -82,7 +84,8 @@ class NodeEventLog:
         elif self._budget <= 0:
             self._cut()
         self._put(_encoded(self._lines))
-        self._lines, self.written = [], self._lines[-1]["time"]
+        self.written = self._lines[-1]["time"]
+        self._lines = []
 
     def close(self) -> None:
         """Make the lines durable."""
@@ -97,7 +100,8 @@ class NodeEventLog:
 
     def _take_back(self, writes: int) -> dict[str, Any]:
         """Remove incomplete lines and those of a lost write, and return the last that stays."""
-        end, last = self._file.seek(0, os.SEEK_END), {}
+        end = self._file.seek(0, os.SEEK_END)
+        last = {}
         if end:
             with mmap.mmap(self._file.fileno(), 0) as data:
                 end = data.rfind(b"\n") + 1
@@ -129,7 +133,8 @@ class NodeEventLog:
             with suppress(FileNotFoundError):
                 recent.replace(self._folder / "recent.1.ndjson")
         self._file = open(recent, "a+b", buffering=0)  # noqa: SIM115
-        self._budget, self._is_cut = self._most // 4, True
+        self._budget = self._most // 4
+        self._is_cut = True
         self._take_back(1 << 63)
 
 

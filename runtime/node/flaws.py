@@ -6,7 +6,8 @@ from collections.abc import Collection
 
 from .store import KeyValueStore, OperationBatch, Result, StoreOperation
 
-_NO_DEDUP, _FORGETS = "no_client_dedup", "snapshot_without_sessions"
+_NO_DEDUP = "no_client_dedup"
+_FORGETS = "snapshot_without_sessions"
 OF_SESSIONS = frozenset({_NO_DEDUP, _FORGETS})
 
 

@@ -73,7 +73,8 @@ def from_answer(me: NodeIdentity, data: bytes, sender: str) -> PeerGreeting:
     if data.startswith(b"{"):
         return decoded(data, sender)
     # An earlier release answers with a new folder only if it may lose its data.
-    folder, may_lose_data = data[:64].decode("ascii"), sender in me.met or me.may_lose_data
+    folder = data[:64].decode("ascii")
+    may_lose_data = sender in me.met or me.may_lose_data
     return PeerGreeting(sender, folder, _presumed(me, sender, folder), may_lose_data=may_lose_data)
 
 

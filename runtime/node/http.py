@@ -29,7 +29,8 @@ _LINGER = 1.0  # seconds for a refused client to stop sending; a reset would des
 _HEADS = {one.value: f"HTTP/1.1 {one.value} {one.phrase}\r\n".encode() for one in HTTPStatus}
 _JSON = b"Content-Type: application/json\r\n"
 _TEXT = b"Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
-_CLOSE, _KEEP = b"Connection: close\r\n", b"Connection: keep-alive\r\n"
+_CLOSE = b"Connection: close\r\n"
+_KEEP = b"Connection: keep-alive\r\n"
 
 
 class HttpServer:
@@ -122,8 +123,12 @@ class _HttpConnection(asyncio.Protocol):
         self._parser = httptools.HttpRequestParser(self)
         self._queue: deque[tuple[HttpRequest, bytes] | HttpError] = deque()
         """Each request has the `Connection` field of its answer."""
-        self._head, self._path, self._body, self._head_size = RequestHead(), "", bytearray(), 0
-        self._start, self._connection = b"", b""
+        self._head = RequestHead()
+        self._path = ""
+        self._body = bytearray()
+        self._head_size = 0
+        self._start = b""
+        self._connection = b""
         self._receiving = self._served = self._refused = self._expects = self._ended = False
         self._blocked = self._paused = self._serving = False
         self._opening = asyncio.ensure_future(self._open(accepted, context))
@@ -176,7 +181,8 @@ class _HttpConnection(asyncio.Protocol):
 
     def eof_received(self) -> bool:
         waits = self.request is not None and not self._queue
-        self._connection, self._ended = _CLOSE, True
+        self._connection = _CLOSE
+        self._ended = True
         return waits and self._transport is not None and self._transport.can_write_eof()
 
     def pause_writing(self) -> None:
@@ -209,7 +215,8 @@ class _HttpConnection(asyncio.Protocol):
             except httptools.HttpParserUpgrade as offer:
                 # The parser has skipped the body, so a new one reads the request without the offer.
                 part = self._head.without_upgrade() + part[offer.args[0] :]
-                self._parser, self._head = httptools.HttpRequestParser(self), RequestHead()
+                self._parser = httptools.HttpRequestParser(self)
+                self._head = RequestHead()
         if self._head_size > _MAX_HEAD:
             if len(self._head.target) > _MAX_HEAD // 2:
                 raise HttpError(414, "the path is too long")
@@ -234,7 +241,8 @@ class _HttpConnection(asyncio.Protocol):
         head.version = self._parser.get_http_version()
         length, expects = head.check()
         self._check_size(length)
-        self._path, self._expects = head.path(), expects
+        self._path = head.path()
+        self._expects = expects
 
     def on_body(self, body: bytes) -> None:
         self._check_size(len(self._body) + len(body))
@@ -249,7 +257,9 @@ class _HttpConnection(asyncio.Protocol):
         request = HttpRequest(self._head.method, self._path, bytes(self._body), self._respond)
         kept = _KEEP if self._head.version == "1.0" else b""
         self._queue.append((request, kept if self._parser.should_keep_alive() else _CLOSE))
-        self._head, self._start, self._head_size = RequestHead(), b"", 0
+        self._head = RequestHead()
+        self._start = b""
+        self._head_size = 0
         self._receiving = self._expects = False
         self._body.clear()
 
@@ -261,7 +271,8 @@ class _HttpConnection(asyncio.Protocol):
 
     def _refuse(self, error: HttpError) -> None:
         """Answer after the requests before, and ignore whatever else arrives."""
-        self._refused, self._expects = True, False
+        self._refused = True
+        self._expects = False
         self._queue.append(error)
         self._serve()
 
@@ -274,7 +285,8 @@ class _HttpConnection(asyncio.Protocol):
             head = self._queue.popleft()
             if isinstance(head, HttpError):
                 self._server.metrics.answered(head.status, 0)
-                body, method = error_body(str(head)), self._head.method
+                body = error_body(str(head))
+                method = self._head.method
                 transport.write(_response(head.status, body, _CLOSE, method))
                 self.deadline = monotonic() + _LINGER
                 self._linger(transport)
@@ -290,9 +302,11 @@ class _HttpConnection(asyncio.Protocol):
             (transport.pause_reading if self._paused else transport.resume_reading)()
 
     def _respond(self, request: HttpRequest, status: int, body: bytes) -> None:
-        now, settings = monotonic(), self._server.settings
+        now = monotonic()
+        settings = self._server.settings
         self._server.metrics.answered(status, now - request.began)
-        self.request, self._served = None, True
+        self.request = None
+        self._served = True
         if self._transport is None or self._transport.is_closing():
             return
         fields = self._connection + request.answer_fields
@@ -308,7 +322,8 @@ class _HttpConnection(asyncio.Protocol):
 
     def _linger(self, transport: asyncio.Transport) -> None:
         """End the answers, and drop what else arrives until the client closes too."""
-        self._refused, self._expects = True, False
+        self._refused = True
+        self._expects = False
         self._queue.clear()
         if transport.can_write_eof() and not transport.is_closing():
             transport.write_eof()

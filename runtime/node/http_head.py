@@ -53,7 +53,8 @@ class RequestHead:
 def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...]) -> tuple[int, bool]:
     fields: dict[bytes, bytes] = {}
     for line in lines:  # The values of a repeated field are joined, as in a list.
-        name, value = line[0].lower(), line[1].strip().lower()
+        name = line[0].lower()
+        value = line[1].strip().lower()
         fields[name] = b"%b, %b" % (fields[name], value) if name in fields else value
     if version not in _VERSIONS:
         raise _wrong_version()

@@ -16,7 +16,8 @@ _DEEPEST = 1000
 
 def _number(text: str) -> float | msgspec.Raw:
     """One spelling for each number: that of a float if there is one, as stored values have it."""
-    near, exact = float(text), _EXACT.create_decimal(text)
+    near = float(text)
+    exact = _EXACT.create_decimal(text)
     if Decimal(repr(near)) == exact:
         return near
     digits = str(_EXACT.normalize(exact)).replace("E", "e").replace("+", "")

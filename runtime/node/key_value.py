@@ -107,13 +107,17 @@ class KeyValue(NodeService):
         if not enough or 4 * self._bytes < self._snapshot_bytes:
             return None
         data = self.store.snapshot()
-        self._commands, self._bytes, self._snapshot_bytes = 0, 0, len(data)
+        self._commands = 0
+        self._bytes = 0
+        self._snapshot_bytes = len(data)
         return data
 
     def restore(self, data: bytes) -> None:
         """Replace the state by a snapshot."""
         self.store.restore(data)
-        self._commands, self._bytes, self._snapshot_bytes = 0, 0, len(data)
+        self._commands = 0
+        self._bytes = 0
+        self._snapshot_bytes = len(data)
 
     def require_leading(self) -> None:
         """Send the request on, unless this node leads."""

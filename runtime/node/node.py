@@ -28,7 +28,9 @@ from .metrics import NodeMetrics
 from .peers import Item, PeerStreams
 from .request import ForwardRequest, HttpError, HttpRequest
 
-_FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
+# These stand in place of a core, whose name has no slash.
+_FORWARDED = "/request"
+_ANSWERED = "/answer"
 _REMOVED = "_removed"  # Earlier releases pass such a name over.
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
 _ANSWER = msgspec.msgpack.Decoder(tuple[int, Annotated[int, msgspec.Meta(ge=200, le=599)], bytes])

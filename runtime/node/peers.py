@@ -37,7 +37,8 @@ from .marks import decode_mark, encode_mark
 from .metrics import NodeMetrics
 from .tls import PEER_NAME, FailedHandshakes, HandshakeProbe
 
-_SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
+_SERVICE = "quorate.v1.Peer"
+_METHOD = "Exchange"
 _GREETING = "_greeting"  # in place of a core; earlier releases pass such a name over
 _MARK = "_mark"  # likewise, as the first item of a frame
 _PROBE_SECONDS = 2.0  # between two searches for the reason why dials fail
@@ -131,7 +132,8 @@ class PeerStreams:
         self._metrics = metrics
         self._node = node
         self._group = group.encode()
-        self._me, self._founders = disk.identity, disk.founders
+        self._me = disk.identity
+        self._founders = disk.founders
         self._history = disk.history
         self._marks = disk.peer_marks
         self._is_open = asyncio.Event()
@@ -230,7 +232,8 @@ class PeerStreams:
         link = self._links.get(name) or _PeerLink(name)
         if link.address != address:
             self._links[name] = link
-            link.address, link.refusal = address, None
+            link.address = address
+            link.refusal = None
             self._clear_tls_failure(link)
             if link.dialler is not None:
                 link.dialler.cancel()
@@ -274,7 +277,8 @@ class PeerStreams:
 
     def send(self, to: str, item: Item) -> None:
         """Queue a message, or drop it. Never waits."""
-        link, size = self._links.get(to), len(item[2]) + _OVERHEAD
+        link = self._links.get(to)
+        size = len(item[2]) + _OVERHEAD
         if link is None or (link.writer is None and not link.fresh):
             self._metrics.messages_dropped += 1
         elif size > self._settings.max_message_bytes:
@@ -302,7 +306,8 @@ class PeerStreams:
     # Dialling
 
     async def _keep_dialling(self, link: _PeerLink, address: HostPort) -> None:
-        pause, task = 0.01, asyncio.current_task()
+        pause = 0.01
+        task = asyncio.current_task()
         # A call that fails while it is being cancelled raises its own error instead.
         while task is not None and not task.cancelling():
             if await self._dial_once(link, address):
@@ -384,7 +389,8 @@ class PeerStreams:
         """
         self._clear_tls_failure(link)
         self._node.warn(f"cannot use {link.name} at {link.address}: {refusal.text}")
-        me, links = self._me, filter(None, map(self._links.get, self._founders))
+        me = self._me
+        links = filter(None, map(self._links.get, self._founders))
         against = sum(one.refusal is not None and one.refusal.replaced == me.node for one in links)
         if 2 * against >= len(self._founders) > 0 and not (me.met or me.may_lose_data):
             advice = self._node.advice()
@@ -444,7 +450,8 @@ class PeerStreams:
 
     def _may_yet_be_taken_back(self, name: str, said: dict[str, Any]) -> bool:
         """True if two empty nodes would found a cluster before this one has asked for its own."""
-        me, others = self._me, (one for one in self._links.values() if one.name != name)
+        me = self._me
+        others = (one for one in self._links.values() if one.name != name)
         if me.met or not me.may_lose_data or all(x.tried or not x.address for x in others):
             return False
         with suppress(ValueError):
@@ -577,7 +584,8 @@ class PeerStreams:
             link.told_generation = self._me.generation
             greeting = greetings.encoded(self._me, link.name)
             return msgspec.msgpack.encode((0, [("", _GREETING, greeting)]))
-        items, budget = [], self._settings.max_message_bytes
+        items = []
+        budget = self._settings.max_message_bytes
         while link.queue and (size := len(link.queue[0][2]) + _OVERHEAD) <= budget:
             items.append(link.queue.popleft())
             link.queued -= size
@@ -597,7 +605,9 @@ class PeerStreams:
             link.writer.cancel()
         self._metrics.messages_dropped += len(link.queue)
         link.queue.clear()
-        link.writer, link.queued, link.fresh = None, 0, False
+        link.writer = None
+        link.queued = 0
+        link.fresh = False
         self._note(link)
 
     def _note(self, link: _PeerLink) -> None:

@@ -58,7 +58,8 @@ async def _run(kind: type[NodeService], config: NodeConfig, tied: bool) -> None:
 
 
 def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
-    loop, asked = asyncio.get_running_loop(), asyncio.Event()
+    loop = asyncio.get_running_loop()
+    asked = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, asked.set)
 
@@ -76,7 +77,8 @@ class _NodeProcess:
     """Wires a service to its node and the HTTP server."""
 
     def __init__(self, node: NodeRuntime, service: NodeService) -> None:
-        self.node, self.service = node, service
+        self.node = node
+        self.service = service
         self.http = HttpServer(node.settings, node.metrics, node.dispatch)
         node.on_connection = service.connected
         node.remedy = service.remedy
@@ -96,7 +98,8 @@ class _NodeProcess:
             raise ConfigError(f"{node.config.protocol} has no rejoin: {service.remedy()}")
 
     async def start(self) -> None:
-        node, config = self.node, self.node.config
+        node = self.node
+        config = self.node.config
         if self._is_barred():
             return
         await self.service.start()
@@ -161,7 +164,8 @@ class _NodeProcess:
 
     async def drain(self) -> None:
         """Take no new requests, answer the open ones, and let the service hand over."""
-        node, driver = self.node, self.node.driver
+        node = self.node
+        driver = self.node.driver
         node.draining = True
         self.http.stop_listening()
         while node.open_requests and not driver.ended.done():

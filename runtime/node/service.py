@@ -111,7 +111,8 @@ class CoreService(NodeService):
         known = self.core_type.interface.request_types
         if name not in known:
             raise HttpError(404, f"no such request; there are {', '.join(known)}")
-        body, types = request.read(dict), hints(known[name])
+        body = request.read(dict)
+        types = hints(known[name])
         try:
             body |= {one: b64decode(body[one]) for one in body if types.get(one) is bytes}
             asked = conform(body, known[name], portable=True, loose=True)

@@ -17,7 +17,8 @@ NULL = b"null"
 Result = tuple[Annotated[int, msgspec.Meta(ge=200, le=599)], bytes]
 """An HTTP status and body."""
 
-_MARK, _VERSION = b"\xc1kv", 1
+_MARK = b"\xc1kv"
+_VERSION = 1
 _OK = 200, b'{"ok":true}\n'
 _OVERHEAD = 100  # bytes that a key or session costs besides its text
 
@@ -93,7 +94,9 @@ class KeyValueStore:
     def restore(self, data: bytes) -> None:
         """Replace the state by a snapshot. Raises DamagedRecordError."""
         state = _decode(data, _StoreSnapshot)
-        self.values, self._opened, self.addresses = state.values, state.opened, state.addresses
+        self.values = state.values
+        self._opened = state.opened
+        self.addresses = state.addresses
         self.sessions = OrderedDict(state.sessions)
         self.size = sum(_size(key, value) for key, value in self.values.items())
         self.size += sum(_OVERHEAD + len(result[1]) for _, result in self.sessions.values())
@@ -110,7 +113,8 @@ class KeyValueStore:
         return result
 
     def _execute(self, operation: StoreOperation, batch: OperationBatch) -> Result:
-        key, value = operation.key, operation.value
+        key = operation.key
+        value = operation.value
         if operation.kind is OperationKind.OPEN_SESSION:
             self._opened += 1
             self._remember(self._opened, 0, _OK, batch)

@@ -25,7 +25,8 @@ _UNDERLYING = "SELECT typbasetype, typelem FROM pg_catalog.pg_type WHERE oid = $
 _NUMERIC = types["numeric"].oid, types["numeric"].array_oid
 _FLOAT = types["float8"].oid, types["float8"].array_oid
 # The SQLSTATEs of a parameter whose type does not fit, and of one that needs a type.
-_MISFIT, _UNTYPED = ("42804", "42883", "42846"), ("42P18", "42725", "42P08")
+_MISFIT = ("42804", "42883", "42846")
+_UNTYPED = ("42P18", "42725", "42P08")
 _MOST_TRIES = 200
 _VERBOSE = 2  # libpq's PQERRORS_VERBOSE
 
@@ -111,7 +112,8 @@ class MeteredConnection(psycopg.AsyncConnection[Any]):
 
     async def _describe(self, text: bytes, declared: Sequence[int]) -> PGresult:
         """The types of a statement, in one round trip. An error leaves the transaction intact."""
-        link, results = self.pgconn, list[PGresult]()
+        link = self.pgconn
+        results = list[PGresult]()
         link.enter_pipeline_mode()
         link.send_query_params(b"SAVEPOINT quorate", None)
         link.send_prepare(b"", text, declared)
@@ -207,14 +209,17 @@ def _declarations(
     ))  # fmt: skip
     found = re.finditer(r"\$([1-9]\d{0,4})", text.decode())
     untried = [(x.start(), at) for x in found if (at := int(x[1]) - 1) < len(own) and own[at]]
-    declared, last = [*own], None
+    declared = [*own]
+    last = None
     for _ in range(_MOST_TRIES):
         yield declared
-        state, said = errors[-1].sqlstate, errors[-1].diag
+        state = errors[-1].sqlstate
+        said = errors[-1].diag
         if state in _MISFIT and said.statement_position and untried:
             place = int(said.statement_position) - 1
             last = min(untried, key=lambda one: abs(one[0] - place))[1]
-            declared[last], untried = 0, [one for one in untried if one[1] != last]
+            declared[last] = 0
+            untried = [one for one in untried if one[1] != last]
             continue
         if named := re.search(r"\$([1-9]\d*)", said.message_primary or ""):
             last = int(named[1]) - 1

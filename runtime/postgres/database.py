@@ -125,7 +125,9 @@ class PostgresDatabase:
         limits = lock_seconds, seconds, 2 * seconds
         milliseconds = (min(max(1, round(1000 * one)), (1 << 31) - 1) for one in limits)
         self._settings = _SETTINGS.format(*milliseconds).encode()
-        self._seconds, self._most_bytes, self._admit = seconds, max_result_bytes, admit
+        self._seconds = seconds
+        self._most_bytes = max_result_bytes
+        self._admit = admit
         self._idle: list[Connection] = []
 
     async def work(self, statements: Sequence[SqlStatement]) -> tuple[Connection, list[object]]:

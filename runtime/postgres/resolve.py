@@ -70,7 +70,8 @@ async def resolve(
             if logs.setdefault(log.identity.log, log) is not log:
                 raise ConfigError(f"two folders hold the log of {log.identity.node}")
         databases: list[PostgresDatabase] = []
-        found, number = [], 0
+        found = []
+        number = 0
         try:
             for number, address in enumerate(addresses, 1):
                 databases.append(PostgresDatabase(address, _SECONDS, _SECONDS))
@@ -91,7 +92,8 @@ async def _finish(
     found: Sequence[InDoubtTransaction], databases: Sequence[PostgresDatabase]
 ) -> None:
     """Carry out the decisions. One that a database refuses does not hold up the others."""
-    decided, refused = [one for one in found if one.outcome.status is Status.HOLDS], []
+    decided = [one for one in found if one.outcome.status is Status.HOLDS]
+    refused = []
     for one in decided:
         commit = one.outcome is InDoubtOutcome.COMMIT
         try:
@@ -113,7 +115,8 @@ def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[In
     own = [logs[one] for one in sorted(name.logs) if one in logs]
     nodes = {log.stage(part, name): log.identity.node for log in own for part in log.stages}
     if CommitStage.COMMITTED in nodes and CommitStage.ABORTED in nodes:
-        committed, aborted = nodes[CommitStage.COMMITTED], nodes[CommitStage.ABORTED]
+        committed = nodes[CommitStage.COMMITTED]
+        aborted = nodes[CommitStage.ABORTED]
         return InDoubtOutcome.CONTRADICTION, f"{committed} has committed, and {aborted} has aborted"
     if CommitStage.COMMITTED in nodes:
         return InDoubtOutcome.COMMIT, f"{nodes[CommitStage.COMMITTED]} has logged the commit"
@@ -146,7 +149,8 @@ def _read(folder: Path, locks: ExitStack) -> TransactionLog:
         kind = find(identity.protocol) if identity.protocol in built_in() else NodeService
         if identity.version != 1 or not issubclass(kind, TransactionService):
             raise ConfigError(f"cannot read the log of {identity.protocol} in {folder}")
-        codec, stages = kind.codec(identity.variant), dict[str, dict[str, CommitStage]]()
+        codec = kind.codec(identity.variant)
+        stages = dict[str, dict[str, CommitStage]]()
         for part, entries in parts.items():
             for key, entry in entries:
                 if stage := kind.stage(codec.from_entry(key, entry), identity.node, part):

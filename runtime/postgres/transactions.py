@@ -97,7 +97,8 @@ class TransactionService(NodeService):
         """The database's reasons for the latest works that it did not prepare."""
         self._unfinished: dict[TransactionName, str] = {}
         """Its reasons for the decisions that it has not carried out."""
-        self._database, self._swept = None, monotonic()
+        self._database = None
+        self._swept = monotonic()
         self._trouble = settings.database and "it has not answered yet"
         if address := settings.database.replace("{node}", node.name):
             limits = settings.lock_seconds, settings.request_seconds
@@ -135,7 +136,8 @@ class TransactionService(NodeService):
 
     def attach(self, variant: str, coordinator: HostedCore[Any]) -> None:
         """Read the cores' records from now on. All nodes must run the same `variant`."""
-        node, part = self.node, coordinator.name.partition("/")[2]
+        node = self.node
+        part = coordinator.name.partition("/")[2]
         new = LogIdentity(secrets.token_hex(4), node.name, node.config.protocol, variant, part)
         stored = LogPartition(node.driver.disk, OWN).entries()
         self.identity = msgspec.json.decode(stored[-1][1], type=LogIdentity) if stored else new
@@ -148,7 +150,8 @@ class TransactionService(NodeService):
         if not stored:
             self._store(new)
         for part, hosted in node.cores.items():
-            hosted.describe, hosted.admits = partial(self._describe, part), self._admits
+            hosted.describe = partial(self._describe, part)
+            hosted.admits = self._admits
             for record in hosted.journal.load():
                 self._note(part, record)
 
@@ -169,11 +172,15 @@ class TransactionService(NodeService):
     @asynccontextmanager
     async def voting(self, name: TransactionName) -> AsyncIterator[bool]:
         """Prepare a transaction. It is rolled back unless the block gets a yes into the log."""
-        work, database = self._works.get(name.work), self._database
+        work = self._works.get(name.work)
+        database = self._database
         if work is None or work.connection is None or database is None:
             yield False
             return
-        connection, work.connection, work.is_busy, yes = work.connection, None, True, False
+        connection = work.connection
+        work.connection = None
+        work.is_busy = True
+        yes = False
         try:
             with self._warning(partial(self._refused, name.work)):
                 await database.prepare(connection, name.gid(self.identity.log))
@@ -220,7 +227,9 @@ class TransactionService(NodeService):
         orders = dict(sorted(request.read(_TransactionBody).statements.items()))
         if unknown := sorted(orders.keys() - {self.node.name, *self.node.config.peers}):
             raise HttpError(400, f"no node {unknown[0][:80]!r}")
-        work, asked, answers = secrets.token_hex(8), [], {}
+        work = secrets.token_hex(8)
+        asked = []
+        answers = {}
         try:
             for peer, statements in orders.items():
                 asked.append(peer)
@@ -320,7 +329,8 @@ class TransactionService(NodeService):
         known = self._works.get(work)
         if known and known.connection and self._database:
             del self._works[work]
-            connection, known.connection = known.connection, None
+            connection = known.connection
+            known.connection = None
             known.finished.set()
             await self._database.roll_back(connection)
 
@@ -328,7 +338,8 @@ class TransactionService(NodeService):
         """Carry out the log's decision. Without a record, this node has never voted yes."""
         await self.node.has_entered.wait()  # An older copy of the folder may lack the record.
         self.node.driver.commit()
-        work, stage = self._works.get(name.work), self.stages.get(name, {}).get("")
+        work = self._works.get(name.work)
+        stage = self.stages.get(name, {}).get("")
         if not self._database or (work and work.is_busy) or (stage and not stage.is_final):
             return
         if work and work.connection:

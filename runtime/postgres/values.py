@@ -66,7 +66,8 @@ class SqlParameter:
 
     def bind(self, wanted: int = 0, base: int = 0, is_array: bool = False) -> tuple[int, Any]:
         """The type and the text to send where the statement wants a `base`, or an array of it."""
-        value, info = self.value, types.get(base)
+        value = self.value
+        info = types.get(base)
         name, delimiter = (info.name, info.delimiter) if info else ("", ",")
         if name == "interval":
             value = _with_inner_signs(value)
@@ -147,7 +148,8 @@ class _JsonLoader(Loader):
         self._usual = usual(oid, context) if usual else None
 
     def load(self, data: Buffer) -> object:
-        name, text = self._name, bytes(data).decode()
+        name = self._name
+        text = bytes(data).decode()
         if name in _JSON:
             return msgspec.Raw(msgspec.json.format(text, indent=-1))
         if name in _FLOATS and math.isfinite(float(text)):

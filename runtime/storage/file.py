@@ -197,11 +197,14 @@ class FileLog:
         _write(self._file, _seal(self.writes, self.size), place)
 
     def _rewrite(self, entries: Iterable[_Operation], writes: int) -> None:
-        frame, fresh = _frame(entries, _START), f"{self._path}.new"
-        old, self._file = self._file, os.open(fresh, os.O_RDWR | os.O_CREAT | os.O_TRUNC, 0o600)
+        frame = _frame(entries, _START)
+        fresh = f"{self._path}.new"
+        old = self._file
+        self._file = os.open(fresh, os.O_RDWR | os.O_CREAT | os.O_TRUNC, 0o600)
         if old >= 0:
             os.close(old)
-        self.writes, self.size = writes, _START + len(frame)
+        self.writes = writes
+        self.size = _START + len(frame)
         _write(self._file, _MAGIC + 2 * _seal(self.writes, self.size) + frame, 0)
         sync(self._file, data_only=True)
         os.replace(fresh, self._path)

@@ -18,7 +18,8 @@ class MemoryLog:
     def copy(self) -> MemoryLog:
         """An independent log with the same entries, forced and not."""
         copied = MemoryLog()
-        copied._durable, copied._pending = self._durable[:], self._pending[:]
+        copied._durable = self._durable[:]
+        copied._pending = self._pending[:]
         return copied
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:

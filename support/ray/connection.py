@@ -27,7 +27,8 @@ from ..limits import Deadline
 from ..version import VERSION
 from . import local
 
-LOCAL, AUTO = "local", "auto"
+LOCAL = "local"
+AUTO = "auto"
 
 _LAST_PYTHON = 3, 14  # for which the extra `cluster` installs Ray
 _PATIENCE = 3  # seconds for each answer of the head, before joining

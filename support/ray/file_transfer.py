@@ -165,7 +165,8 @@ def received(
 
     class Unpickler(pickle.Unpickler):
         def persistent_load(self, pid: tuple[bool, bytes]) -> Any:
-            is_path, given = pid[0], pickle.loads(pid[1])
+            is_path = pid[0]
+            given = pickle.loads(pid[1])
             return Path(path(given)) if is_path else text(given)
 
     return Unpickler(io.BytesIO(data)).load()

@@ -52,7 +52,8 @@ def started(settings: Mapping[str, str]) -> Iterator[str]:
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(scratch_folder("ray-", parent if short else "/tmp"))
         log = stack.enter_context(tempfile.TemporaryFile())
-        command, env = [sys.executable, "-P", "-m", __name__, str(folder)], confined(folder)
+        command = [sys.executable, "-P", "-m", __name__, str(folder)]
+        env = confined(folder)
         streams: Any = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": log}
         head = stack.enter_context(SupervisedProcess(command, env={**env, **settings}, **streams))
         assert head.stdout is not None

@@ -174,7 +174,8 @@ class _RayPool(ProcessPool):
                 answer, mirror = ray.get(one.reference)
                 value, error = mirror.outward(answer) if mirror else received(answer)
             except ray.exceptions.RayError as lost:
-                value, error = None, ProcessDied(f"on the cluster: {gist(lost)}")
+                value = None
+                error = ProcessDied(f"on the cluster: {gist(lost)}")
             yield FinishedTask(one.number, one.task, value, error)
 
 
@@ -225,7 +226,8 @@ def _attempt(
     if version() != job.site.version:  # The machine has joined after the driver asked them all.
         problem = f"a new machine has {version()}; install {job.site.version} on every machine"
         return sent((None, ProcessDied(problem))), None
-    demand, mirror = _Demand(job.name), job.site.mirror()
+    demand = _Demand(job.name)
+    mirror = job.site.mirror()
     try:
         demand.ask()
         if job.name not in _assistant:
@@ -255,7 +257,8 @@ class _ForkedTask:
 
     @functools.cached_property
     def _work(self) -> Any:
-        site, top = self.job.site, self.mirror.top if self.mirror else ""
+        site = self.job.site
+        top = self.mirror.top if self.mirror else ""
         os.chdir(top + site.origin.current)
         sys.path += [top + one for one in site.searched]
         os.environ.update({k: v for k, v in site.settings.items() if k not in _OWN_SETTINGS})

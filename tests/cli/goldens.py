@@ -13,7 +13,8 @@ _MEASURED = re.compile(r"\d[\d.,]* ?(s|[KMG]iB|steps/s|/s)\b")
 def assert_golden(request, name, text):
     """Times, rates and memory are not compared."""
     text = re.sub(r"\b[KG]iB\b", "MiB", text)  # the peak is that of all tests of this process
-    path, text = GOLDEN / f"{name}.txt", _MEASURED.sub(r"… \1", text)
+    path = GOLDEN / f"{name}.txt"
+    text = _MEASURED.sub(r"… \1", text)
     if request.config.getoption("--update"):
         path.write_text(text, encoding="utf-8")
     assert text == path.read_text(encoding="utf-8")

@@ -61,7 +61,8 @@ def test_a_server_in_a_process_of_its_own_is_waited_for(quorate: Quorate) -> Non
 
 
 def test_without_quiet_it_is_asked_too_early(quorate: Quorate) -> None:
-    adapter, server = Path("turns_adapter.py"), Path("turns_server.py")
+    adapter = Path("turns_adapter.py")
+    server = Path("turns_server.py")
     adapter.write_text(adapter.read_text().replace("def quiet", "def unasked"))
     slowly = "import time\n" + server.read_text().replace(
         "        if what", "        time.sleep(0.2)\n        if what"

@@ -19,7 +19,8 @@ from quorate.tests.docs.test_pages import same
 
 pytest_plugins = "pytester"
 
-CI, PYTEST = ROOT / "docs/ci.md", ROOT / "docs/pytest.md"
+CI = ROOT / "docs/ci.md"
+PYTEST = ROOT / "docs/pytest.md"
 
 
 def put_project(folder: Path) -> None:
@@ -87,7 +88,8 @@ def test_the_workflow_for_github(project: Quorate) -> None:
     assert given["actions/checkout"]["fetch-depth"] == 2
     (uploads,) = [step for step in steps if "upload-sarif" in step.get("uses", "")]
     assert "!github.event.repository.private" in uploads["if"]
-    restored, kept = given["actions/cache/restore"], given["actions/cache/save"]
+    restored = given["actions/cache/restore"]
+    kept = given["actions/cache/save"]
     assert restored["path"] == kept["path"] == job["env"]["QUORATE_CACHE"]
     assert restored["key"] == kept["key"]
     (saves,) = [step for step in steps if "cache/save" in step.get("uses", "")]

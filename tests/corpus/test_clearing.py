@@ -91,7 +91,8 @@ class VariedSession:
 
 
 def judged(loaded: LoadedTrace, variant: Variant) -> tuple[CodeGrade, ReplayResult]:
-    trace, instance = loaded.trace, loaded.instance
+    trace = loaded.trace
+    instance = loaded.instance
     spec = instance.evaluator()
     result = replay(trace, spec, variant, ir=instance.ir, universe=instance.universe, flaws=())
     result = FlawTester(loaded.design, variant, detours=loaded.detours).judged(trace, result)
@@ -100,7 +101,8 @@ def judged(loaded: LoadedTrace, variant: Variant) -> tuple[CodeGrade, ReplayResu
 
 def on_its_own_spec(name: str) -> tuple[LoadedTrace, str]:
     """A trace and its implementation. One of an abstract spec is lifted, and keeps no claim."""
-    loaded, against = load(CORPUS / name), FLAWED[name].implementation
+    loaded = load(CORPUS / name)
+    against = FLAWED[name].implementation
     lift = lift_of(loaded.model, against)
     if lift is None:
         return loaded, against
@@ -147,7 +149,8 @@ def test_flawed_code_is_never_cleared_and_right_code_still_is(name: str) -> None
     parting = expect(right, FlawEvidence.CORRECT)
     expect(flawed, FlawEvidence.FLAWED)
     apart = variables_apart(loaded, parting)
-    step, last = parting.step, len(loaded.trace.labels)
+    step = parting.step
+    last = len(loaded.trace.labels)
     others = sorted(parting.seen[0].keys() - apart if parting.seen else ())
     differences = [(at, None) for at in {step - 1, step + 1, last} - {step} if 0 < at <= last]
     differences += [(at, other) for at in {max(0, step - 1), step, last} for other in others[:2]]

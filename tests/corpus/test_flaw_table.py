@@ -78,7 +78,8 @@ def test_the_table_is_what_the_command_would_write() -> None:
 def test_every_flaw_has_a_row() -> None:
     text = TABLE.read_text(encoding="utf-8")
     rows = [line for line in text.splitlines() if "`quorate check " in line]
-    flawed, clean = list(flawed_instances(MODELS)), list(clean_instances(MODELS))
+    flawed = list(flawed_instances(MODELS))
+    clean = list(clean_instances(MODELS))
     assert len(flawed) > 60
     assert len(FOLDERS) >= 6
     assert len(rows) == len(flawed) + len(clean)

@@ -109,7 +109,8 @@ def replayed(trace: Path, release: str) -> str:
 @pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_releases_do_what_is_recorded(library: str, request: pytest.FixtureRequest) -> None:
-    replays, file = list(around_fixes(library)), CORPUS / library / RELEASES
+    replays = list(around_fixes(library))
+    file = CORPUS / library / RELEASES
     if request.config.getoption("--update"):
         lines = [replayed(trace, release) for trace, release, _ in replays]
         file.write_text("\n".join(lines) + "\n", encoding="utf-8")

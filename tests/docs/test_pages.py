@@ -176,7 +176,9 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
     for before in PAGES[page]:
         for name, text in files(before):
             specs.write(Path(), name, text)
-    executed, wrong, repairs = 0, [], {}
+    executed = 0
+    wrong = []
+    repairs = {}
     for mark, name, kind, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
         if mark == "mistake":
             repairs.setdefault(name, Path(name).read_text(encoding="utf-8"))

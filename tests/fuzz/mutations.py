@@ -74,7 +74,8 @@ def _of_words(text: str, other: str, chance: random.Random) -> str:
 
 def _of_lines(text: str, other: str, chance: random.Random) -> str:
     """Lines taken out, doubled, or taken from elsewhere."""
-    lines, others = text.split("\n"), other.split("\n")
+    lines = text.split("\n")
+    others = other.split("\n")
     at = chance.randrange(len(lines))
     lines[at : at + 1] = chance.choice(([], [lines[at]] * 2, [chance.choice(others)]))
     return "\n".join(lines)

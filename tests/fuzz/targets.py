@@ -61,7 +61,8 @@ class Target:
 
 def _walk(seed: int, steps: int) -> Trace:
     """A random run of `Everything`."""
-    chance, semantics = random.Random(seed), INSTANCE.evaluator()
+    chance = random.Random(seed)
+    semantics = INSTANCE.evaluator()
     states: list[Any] = [semantics.initial_states()[0]]
     labels: list[Label] = []
     for _ in range(steps):

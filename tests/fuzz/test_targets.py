@@ -15,7 +15,8 @@ TEXTS = 250
 
 @pytest.mark.parametrize("name", TARGETS)
 def test_a_parser_reads_a_text_or_says_what_is_wrong(name: str) -> None:
-    target, chance = TARGETS[name], Random(7)
+    target = TARGETS[name]
+    chance = Random(7)
     seeds = list(target.seeds())
     refused = 0
     for text in seeds:

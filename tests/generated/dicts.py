@@ -51,7 +51,8 @@ KINDS = {
 
 def dict_source(below: Below, fuel: int = 25) -> str:
     """A module as from `wild_source`, with one more variable."""
-    kind, key = list(KINDS)[max(0, below(len(KINDS) + 2) - 2)], list(KEYS)[below(len(KEYS))]
+    kind = list(KINDS)[max(0, below(len(KINDS) + 2) - 2)]
+    key = list(KEYS)[below(len(KEYS))]
 
     class WithDict(Wild):
         def filled(self, *, condition: bool) -> str:

@@ -131,7 +131,8 @@ class _Fork(Exception):
 def _plain(made: Instance, action: str, i: int, script: tuple[int, ...] = ()) -> Iterator[Any]:
     """The states after a step on built-in collections, or None for an exception."""
     members = {name: one for name, one in vars(made.spec).items() if not name.startswith("_")}
-    names, left = [variable.name for variable in made.ir.variables], list(script)
+    names = [variable.name for variable in made.ir.variables]
+    left = list(script)
     twin = type("Plain", (), members)()
     vars(twin).update({name: copy.deepcopy(members[name]) for name in names})
 

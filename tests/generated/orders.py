@@ -16,7 +16,8 @@ from quorate.language.values.labels import Trap
 from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.plain_lists import HEAD, instance
 
-ERROR, VIOLATED = frozenset({"error"}), frozenset({"violated"})
+ERROR = frozenset({"error"})
+VIOLATED = frozenset({"violated"})
 
 
 class _DisabledError(Exception):
@@ -47,7 +48,8 @@ def _endings(made: Instance, scope: dict[str, Any], i: int) -> Iterator[frozense
 
     scope.update(ANY=in_any_order, POP=popped, require=_require)
     while todo:
-        given, taken = todo.pop(), list[int]()
+        given = todo.pop()
+        taken = list[int]()
         twin = type("Plain", (), {name: copy.deepcopy(vars(made.spec)[name]) for name in names})()
         try:
             scope["go"](twin, i)

@@ -361,7 +361,8 @@ class Source:
         return lines
 
     def _match(self, depth: int, pad: str, inner: int) -> list[str]:
-        who, number = self.fresh("who"), self.fresh("number")
+        who = self.fresh("who")
+        number = self.fresh("number")
         lines = [f"{pad}match self.last:"]
         deep = inner + 4
         case = " " * inner

@@ -26,7 +26,8 @@ _AROUND = (
 def _value(below: Below, depth: int) -> tuple[str, str]:
     if not depth or below(2):
         return _PLAIN[below(len(_PLAIN))]
-    (hint, text), (other, second) = _value(below, depth - 1), _value(below, 0)
+    hint, text = _value(below, depth - 1)
+    other, second = _value(below, 0)
     return (
         (f"tuple[{hint}, {other}]", f"({text}, {second})"),
         (f"frozenset[{other}]", f"frozenset([{second}])"),
@@ -36,9 +37,13 @@ def _value(below: Below, depth: int) -> tuple[str, str]:
 
 def variable(below: Below) -> tuple[str, str, str]:
     """The annotation of `x`, its initial value, and a statement that stores to it."""
-    (inner, value), (hint, initial, store) = _value(below, 2), _STORES[below(len(_STORES))]
-    hint, path = hint.format(inner), ""
+    inner, value = _value(below, 2)
+    hint, initial, store = _STORES[below(len(_STORES))]
+    hint = hint.format(inner)
+    path = ""
     for _ in range(below(3)):
         outer, made, step = _AROUND[below(len(_AROUND))]
-        hint, initial, path = outer.format(hint), made.format(initial), step + path
+        hint = outer.format(hint)
+        initial = made.format(initial)
+        path = step + path
     return hint, initial, store.format(f"self.x{path}", value)

@@ -26,7 +26,8 @@ class Unbounded(Wild):
         """An int; at times one near the end of 64 bits."""
         if depth < 1 or self.below(2):
             return super().int_(depth)
-        a, flag = partial(self.int_, depth - 1), partial(self.bool_, 0)
+        a = partial(self.int_, depth - 1)
+        flag = partial(self.bool_, 0)
         return self.pick(
             lambda: f"{self.one('abs', '~', '-', 'int')}({a()})",
             lambda: f"({a()} {self.one('&', '|', '^')} {self.one(a(), a(), '-3', '5')})",

@@ -84,7 +84,8 @@ class Wild(Source):
                 ("record", lambda v: f"({v}.{self.fields[0]} if {v} is not None else 3)"),
             )
         deeper = depth - 1
-        a, b = partial(self.int_, deeper), partial(self.int_, deeper)
+        a = partial(self.int_, deeper)
+        b = partial(self.int_, deeper)
         return self.chosen(
             ("", lambda _: f"({a()} {self.one('+', '-', '*')} {b()})"),
             ("", lambda _: f"({a()} {self.one('//', '%')} {self.one('2', '3')})"),
@@ -122,8 +123,10 @@ class Wild(Source):
         return f"({self.chosen(*self._tests(deeper), *self._tests_of_nodes(deeper))})"
 
     def _tests(self, deeper: int) -> tuple[Option, ...]:
-        a, b = partial(self.int_, deeper), partial(self.ints, deeper)
-        member, same = partial(self.one, "in", "not in"), partial(self.one, "<=", "==", "!=")
+        a = partial(self.int_, deeper)
+        b = partial(self.ints, deeper)
+        member = partial(self.one, "in", "not in")
+        same = partial(self.one, "<=", "==", "!=")
         both = self.one("any", "all")
         return (
             ("", lambda _: f"{self.bool_(deeper)} {self.one('and', 'or')} {self.bool_(deeper)}"),
@@ -139,8 +142,10 @@ class Wild(Source):
         )
 
     def _tests_of_nodes(self, deeper: int) -> tuple[Option, ...]:
-        a, b = partial(self.node, deeper), partial(self.nodes, deeper)
-        member, same = partial(self.one, "in", "not in"), partial(self.one, "==", "!=")
+        a = partial(self.node, deeper)
+        b = partial(self.nodes, deeper)
+        member = partial(self.one, "in", "not in")
+        same = partial(self.one, "==", "!=")
         both = self.one("any", "all")
         return (
             ("", lambda _: f"{a()} {same()} {a()}"),
@@ -169,7 +174,8 @@ class Wild(Source):
             return self.leaf(
                 "nodes", ("", lambda _: "self.nodes"), ("", lambda _: f"{{{self.node(0)}}}")
             )
-        a, b = partial(self.nodes, depth - 1), partial(self.bool_, depth - 1)
+        a = partial(self.nodes, depth - 1)
+        b = partial(self.bool_, depth - 1)
         return self.pick(
             lambda: f"({a()} {self.one('|', '&', '-')} {a()})",
             lambda: f"{{{self.bound('node', a(), lambda name: name)} if {b()}}}",
@@ -196,7 +202,8 @@ class Wild(Source):
         if self.typed and self.below(2):
             return python_types.filled(self, self.typed, condition=False)
         change = partial(self.one, "add", "discard")
-        node, small = partial(self.node, 1), partial(self.small, 1)
+        node = partial(self.node, 1)
+        small = partial(self.small, 1)
         fitting = "{{a for a in {} if 0 <= a <= self.size}}"
         return self.chosen(
             ("int", lambda v: f"{v} = {self.small(2)}"),
@@ -255,7 +262,9 @@ class Wild(Source):
 
     def _rounds(self, depth: int, pad: str, inner: int) -> list[str]:
         """A local that changes with each round, and perhaps the name of the loop as well."""
-        total, name, deep = self.fresh("t"), self.fresh("i"), " " * inner
+        total = self.fresh("t")
+        name = self.fresh("i")
+        deep = " " * inner
         lines = [f"{pad}{total} = {self.int_(0)}", f"{pad}for {name} in range({self.int_(0)}):"]
         self.names.setdefault("int", []).extend((total, name))
         if self.below(2):
@@ -308,25 +317,26 @@ def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
         name = made.name()
         made.variables[kind] = f"self.{name}"
         lines.append(f"    {name}: {made.one(*VARIABLES[kind]).format(record=made.record)}")
-    made.helper, argument = made.name(), made.name()
+    made.helper = made.name()
+    argument = made.name()
     lines += [
         f"    def {made.helper}(self, {argument}: Small) -> Small:",
         f"        {argument} = {argument} + {below(3)}",
         f"        return {argument} - {below(2)}",
     ]
-    actions, invariants = (
-        [made.name() for _ in range(1 + below(3))],
-        [made.name() for _ in range(3)],
-    )
+    actions = [made.name() for _ in range(1 + below(3))]
+    invariants = [made.name() for _ in range(3)]
     free = list(made.free)
     for action in actions:
         made.free = list(free)
-        node, number = made.name(), made.name()
+        node = made.name()
+        number = made.name()
         made.names = {"node": [node], "int": [number]}
         lines.append(f"    @action\n    def {action}(self, {node}: Node, {number}: Small) -> None:")
         lines += made.block(2, 8) if below(6) < 5 else made.jumping()
     if below(4) == 3:
-        made.names, made.free = {"node": ["a"]}, list(free)
+        made.names = {"node": ["a"]}
+        made.free = list(free)
         lines += [
             "    @start",
             f"    def {free.pop()}(self) -> None:",
@@ -334,11 +344,13 @@ def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
         ]
         lines += made.block(1, 8)
     if below(4) == 3:
-        made.names, made.free = {"node": ["a"]}, list(free)
+        made.names = {"node": ["a"]}
+        made.free = list(free)
         lines += ["    @constraint", f"    def {free.pop()}(self) -> bool:"]
         lines.append(f"        return any({made.bool_(2)} for a in self.nodes)")
     for invariant in invariants:
-        made.names, made.free = {"node": ["a"]}, list(free)
+        made.names = {"node": ["a"]}
+        made.free = list(free)
         lines.append(f"    @invariant\n    def {invariant}(self) -> bool:")
         lines.append(f"        return all({made.bool_(2)} for a in self.nodes)")
     return "\n".join(lines) + "\n"

@@ -43,7 +43,8 @@ SPEC = IREvaluator(VOTE, UNIVERSE)
 PHASE = UNIVERSE.enums["Phase"]
 RM1, RM2 = UNIVERSE.nodes["rms"]
 prepared = UNIVERSE.records["Prepared"]
-COMMITTED, ABORTED = PHASE["COMMITTED"], PHASE["ABORTED"]
+COMMITTED = PHASE["COMMITTED"]
+ABORTED = PHASE["ABORTED"]
 
 
 class Echo:
@@ -332,7 +333,8 @@ class Busy(Echo):
 
     def __init__(self, asked: int) -> None:
         super().__init__()
-        self.asked, self.left = asked, 0
+        self.asked = asked
+        self.left = 0
 
     def apply(self, label: Label, before: Mapping[str, Any], after: Mapping[str, Any]) -> None:
         super().apply(label, before, after)

@@ -41,7 +41,10 @@ class Counter:
     control = Control.SCHEDULED
 
     def __init__(self, *work):
-        self.work, self.count, self.inbox, self.lock = work, 0, asyncio.Queue(), asyncio.Lock()
+        self.work = work
+        self.count = 0
+        self.inbox = asyncio.Queue()
+        self.lock = asyncio.Lock()
 
     def start(self, parameters, flaws):
         self.worker = asyncio.create_task(self.serve())
@@ -125,7 +128,8 @@ class Recorder(Counter):
 
 
 def test_a_session_repeats_exactly():
-    adapters, began = [Recorder(), Recorder()], time.time()
+    adapters = [Recorder(), Recorder()]
+    began = time.time()
     for adapter in adapters:
         session = SessionRun(adapter, ("count",), InlineExecutor(), 1)
         session.start({}, (), {"count": 0})
@@ -228,7 +232,8 @@ def test_a_step_blocks_if_its_thread_does_not_wake_the_loop(started):
 
 
 def test_the_state_is_shown_in_a_copy():
-    row, record = [1], Row([2], 3)
+    row = [1]
+    record = Row([2], 3)
     state = {"a": {1: row}, "b": (row, record), "c": {peer := Peer("one")}}
     copied = _snapshot(state)
     row.append(0), record.cells.append(0), setattr(peer, "name", "")
@@ -258,7 +263,8 @@ def test_a_late_worker_conforms_with_a_doubt_unless_it_takes_a_forbidden_step(be
 
 
 class StuckCounter(Counter):
-    threaded, locks = True, [threading.Lock()]
+    threaded = True
+    locks = [threading.Lock()]  # noqa: RUF012 - shared on purpose
 
     def start(self, parameters, flaws):
         return self
@@ -278,7 +284,8 @@ def test_a_threaded_step_that_waits_for_a_lock_of_the_import_is_refused():
 
 
 def test_several_tasks_settle_at_once():
-    counter, times = QuietCounter((0.001, 1)), []
+    counter = QuietCounter((0.001, 1))
+    times = []
 
     async def lane(driver):
         for _ in range(2):

@@ -56,7 +56,8 @@ def test_flawed_two_phase_commit_follows_the_flawed_spec(model: str, flaw: str) 
     check_walks(*flawed, by_depth(6, 12), 25, seed=100)
 
 
-TWO, THREE = "participants=2 max_crashes=4", "participants=3 max_crashes=4"
+TWO = "participants=2 max_crashes=4"
+THREE = "participants=3 max_crashes=4"
 SITES = "sites=3 max_regroupings=4 max_crashes=2 capacity=4"
 WALKS = [
     case(FORWARDING, "participants=3 max_crashes=3", 12, 25),

@@ -176,7 +176,8 @@ def test_a_learner_learns_no_more_if_nobody_asks_again(flaws: tuple[str, ...]) -
 
 
 def test_every_property_is_broken_by_something() -> None:
-    system, synod = registry.find("paxos-system"), registry.find("paxos")
+    system = registry.find("paxos-system")
+    synod = registry.find("paxos")
     broken: set[Any] = {synod.outside.get(name) for _, names in WRONG for name in names}
     broken |= {system.outside.get(entry.violates or "") for entry in system.instances}
     broken.add(system.outside["can-learn"])

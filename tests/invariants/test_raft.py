@@ -143,7 +143,8 @@ STEPS = [
 
 
 def test_a_suffix_is_overwritten_by_another_entry_not_by_more_or_fewer() -> None:
-    before, after = leading(), leading()
+    before = leading()
+    after = leading()
     b = list(after.servers)[1]
     assert not raft.suffix_overwritten(before, after)
     cut = after.log[b].pop()
@@ -154,7 +155,8 @@ def test_a_suffix_is_overwritten_by_another_entry_not_by_more_or_fewer() -> None
 
 @pytest.mark.parametrize(("holds", "spoil"), STEPS, ids=lambda item: item.__name__)
 def test_a_step_property_forbids(holds: Any, spoil: Any) -> None:
-    before, after = leading(), leading()
+    before = leading()
+    after = leading()
     for spec in (before, after):
         slow_commit(spec)
     assert holds(before, after)
@@ -163,7 +165,8 @@ def test_a_step_property_forbids(holds: Any, spoil: Any) -> None:
 
 
 def test_what_a_crash_may_do_is_not_a_violation() -> None:
-    before, after = leading(), leading()
+    before = leading()
+    after = leading()
     a = next(iter(after.servers))
     after.up[a] = False
     after.role[a] = Role.FOLLOWER

@@ -6,7 +6,9 @@ from quorate.invariants import zab
 from quorate.models.zab.messages import Primary, Transaction, Zxid
 from quorate.models.zab.spec import Phase, Zab
 
-A, B, C = Transaction(Zxid(1, 1), 1), Transaction(Zxid(1, 2), 2), Transaction(Zxid(2, 1), 3)
+A = Transaction(Zxid(1, 1), 1)
+B = Transaction(Zxid(1, 2), 2)
+C = Transaction(Zxid(2, 1), 3)
 
 
 def state(delivered=([A], [A, C]), history=([A, C], [A, C]), epoch=2, initial=(), caught_up=(A,)):
@@ -16,7 +18,8 @@ def state(delivered=([A], [A, C]), history=([A, C], [A, C]), epoch=2, initial=()
     spec.broadcasts = [A, B, C]
     spec.primaries = {Primary(old, 1, initial, ()), Primary(new, epoch, (A,), caught_up)}
     for server, has, saved in zip(spec.servers, delivered, history, strict=True):
-        spec.delivered[server], spec.history[server] = has, saved
+        spec.delivered[server] = has
+        spec.history[server] = saved
         spec.phase[server] = Phase.BROADCAST
     return spec
 

@@ -63,13 +63,15 @@ def test_reference_and_ir_agree(spec: type[Spec], parameters: dict[str, object])
     given = {n: v for n, v in parameters.items() if n not in flaws}
     instance = instantiate(spec, given, flaws)
     assert verify(instance.ir) == []
-    reference, evaluator = instance.reference(), instance.evaluator()
+    reference = instance.reference()
+    evaluator = instance.evaluator()
     assert list(reference.initial_states()) == list(evaluator.initial_states())
     states = reachable(instance, LIMIT)
     assert len(states) > 1
     taken = set()
     for state in states:
-        ours, theirs = reference.successors(state), evaluator.successors(state)
+        ours = reference.successors(state)
+        theirs = evaluator.successors(state)
         assert comparable(list(ours)) == comparable(list(theirs))
         taken |= {t.label.action for t in ours}
         for one in ours[::3]:

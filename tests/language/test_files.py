@@ -57,7 +57,8 @@ def test_only_ends_of_lines_end_lines() -> None:
 
 
 def test_a_file_is_written_whole_or_left(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    file, link = tmp_path / "file", tmp_path / "link"
+    file = tmp_path / "file"
+    link = tmp_path / "link"
     file.write_text("old")
     file.chmod(0o640)
     link.symlink_to(file)

@@ -30,7 +30,8 @@ def test_cpython_and_ir_agree_on_generated_specs(source: str) -> None:
     reference: Any = instance.reference()
     evaluator: Any = instance.evaluator()
     for state in reachable(instance, LIMIT):
-        ours, theirs = reference.successors(state), evaluator.successors(state)
+        ours = reference.successors(state)
+        theirs = evaluator.successors(state)
         assert comparable(list(ours)) == comparable(list(theirs))
         assert reference.cut(state) == evaluator.cut(state)
         assert outcome(reference, "holds", state, None) == outcome(evaluator, "holds", state, None)

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cache
 from importlib.util import resolve_name
+from itertools import combinations
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
@@ -122,6 +123,26 @@ PROJECTS = (
     "examples",
 )
 
+# These may write `a, b = x, y`.
+PARALLEL_ASSIGNMENTS = (
+    # A checkpoint knows its spec by the IR, in which the two spellings differ.
+    "models/",
+    "invariants/",
+    # Samples of what users write.
+    "tests/language/",
+    "tests/api/judging/own-raft/",
+    "tests/api/running/services/",
+    "tests/checkers/code/conformance/ledger/",
+    "tests/checkers/code/conformance/till/",
+    "tests/checkers/code/interleaving/dozen/",
+    "tests/checkers/code/interleaving/libraries/",
+    "tests/checkers/code/interleaving/races/",
+    "tests/checkers/code/interleaving/programs.py",
+    "tests/checkers/code/interleaving/crashing.py",
+    "tests/checkers/specs/cpython/",
+)
+SEVERAL_TARGETS = re.compile(r"\n( *+)([^=,\n]*+, [^=\n]*+= (?:\(\n(?s:.*?)\n\1\)|.*))")
+
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(
     "|".join(["/" + name + "/" for name in ("root", "work", "home", "tmp/v")])
@@ -219,7 +240,8 @@ def layering(root: Path) -> list[str]:
     found = []
     for path in python_files(root):
         name = module_name(root, path)
-        layer, where = layer_of(name), path.relative_to(root)
+        layer = layer_of(name)
+        where = path.relative_to(root)
         if layer not in LAYERS:
             found.append(f"{where}: the folder {layer!r} is not in the table of layers")
             continue
@@ -246,9 +268,10 @@ def import_style(root: Path) -> list[str]:
     found = set()
     for path in python_files(root):
         where = path.relative_to(root)
+        is_model = where.parts[0] == "models"
         most_dots = min(MAX_DOTS, len(where.parent.parts))
         for line, target, dots, _ in imports_of(root, path):
-            if where.parts[0] == "models":
+            if is_model:
                 if not dots and target.partition(".")[0] == "quorate":
                     found.add(f"{where}:{line}: a model imports relatively")
             elif dots > most_dots:
@@ -318,6 +341,48 @@ def sizes(root: Path) -> list[str]:
         if lines > MAX_FILE_LINES:
             found.append(f"{path.relative_to(root)}: {lines} lines, at most {MAX_FILE_LINES}")
     return found
+
+
+def assignments(root: Path) -> list[str]:
+    """Assignments of the form `a, b = x, y` that are no swap."""
+    return [
+        f"{where}:{node.lineno}: write one assignment a line"
+        for path in python_files(root)
+        if not (where := path.relative_to(root).as_posix()).startswith(PARALLEL_ASSIGNMENTS)
+        if _may_be_parallel(text := path.read_text(encoding="utf-8"))
+        for node in _statements(ast.parse(text))
+        if (pairs := _parallel(node)) and not _is_swap(pairs)
+    ]
+
+
+def _may_be_parallel(text: str) -> bool:
+    """Parsing every file takes seconds, so look at single statements first."""
+    for _, statement in SEVERAL_TARGETS.findall(f"\n{text}"):
+        with suppress(SyntaxError):
+            if any(map(_parallel, ast.parse(statement).body)):
+                return True
+    return False
+
+
+def _parallel(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
+    """Each target with its value, if the statement lists several of both."""
+    match node:
+        case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if len(targets) > 1:
+            if not any(isinstance(part, ast.Starred) for part in (*targets, *values)):
+                return list(zip(targets, values, strict=False))
+    return []
+
+
+def _is_swap(pairs: list[tuple[ast.expr, ast.expr]]) -> bool:
+    """True if two of the values each read the other's target, so that neither can go first."""
+    return any(
+        _reads(value, other_target) and _reads(other_value, target)
+        for (target, value), (other_target, other_value) in combinations(pairs, 2)
+    )
+
+
+def _reads(value: ast.expr, target: ast.expr) -> bool:
+    return ast.unparse(target) in map(ast.unparse, ast.walk(value))
 
 
 def packages(root: Path) -> list[str]:
@@ -534,7 +599,8 @@ def machine_paths(root: Path) -> list[str]:
 
 def _matching(pattern: str | re.Pattern[str], path: Path) -> list[tuple[int, str]]:
     """The lines of a file that hold a pattern, with their numbers."""
-    search, text = re.compile(pattern).search, path.read_text(encoding="utf-8")
+    search = re.compile(pattern).search
+    text = path.read_text(encoding="utf-8")
     lines = text.splitlines() if search(text) else ()
     return [(number, line) for number, line in enumerate(lines, 1) if search(line)]
 

@@ -25,6 +25,7 @@ RULES: list[Rule] = [
     repository.folders,
     repository.claims,
     repository.sizes,
+    repository.assignments,
     repository.packages,
     repository.dependencies,
     repository.public_names,
@@ -111,6 +112,8 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "runtime/storage/x.py", "import numba\n", "standard library"),
         (repository.layering, "utils/x.py", "", "not in the table"),
         (repository.sizes, "language/x.py", "x = 1\n" * 801, "801 lines"),
+        (repository.assignments, "cli/x.py", "a, b = 1, 2\n", "x.py:1: write one"),
+        (repository.assignments, "cli/x.py", "if a:\n  a, b = (\n    b,\n    0,\n  )", "x.py:2"),
         (repository.packages, "models/__init__.py", "", "models: has no py.typed"),
         (repository.packages, "cli/deep/x.py", "", "no __init__.py"),
         (repository.dependencies, "language/x.py", "import networkx\n", "not declared: networkx"),
@@ -161,6 +164,14 @@ def test_an_import_in_a_string_is_found(tree: Path, text: str) -> None:
 def test_a_docstring_or_advice_is_no_import(tree: Path) -> None:
     write(tree, "language/x.py", '"""See python -m quorate.cli."""\nx = "use `quorate.api.check`"')
     assert repository.layering_in_strings(tree) == []
+
+
+@pytest.mark.parametrize(
+    "text", ["a, b = b, a", "a.x, b[0] = b[0], a.x + 1", "a, b = f(1, 2)", "a, b = *c, 1"]
+)
+def test_a_swap_or_an_unpacking_may_stay_on_one_line(tree: Path, text: str) -> None:
+    write(tree, "cli/x.py", text)
+    assert repository.assignments(tree) == []
 
 
 def test_the_language_has_no_circle_either(tree: Path) -> None:

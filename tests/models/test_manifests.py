@@ -35,7 +35,8 @@ def named(*names):
 
 def searched(model, parameters, flaws, only=None, max_states=None):
     """The search of the class under CPython. That of the compiled spec must find the same graph."""
-    compiled, python = build(model, parameters, flaws), under_python(model, parameters, flaws)
+    compiled = build(model, parameters, flaws)
+    python = under_python(model, parameters, flaws)
     assert (compiled.compiled, python.compiled) == (True, False)
     claims = [one for one in compiled.ir.properties if only in (None, one.name)]
     found, ours = (

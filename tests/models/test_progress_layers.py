@@ -62,7 +62,8 @@ def test_code_that_never_renumbers_follows_random_runs(model, settings):
 def test_a_run_with_renumbered_tokens_is_a_run_of_the_lock_service():
     instance = build(registry.find("lock-service-progress"), {"clients": 2, "max_token": 3}, ())
     run = walk(instance.evaluator(), instance.ir, TraceMeta(model="locks"), steps=150, seed=1)
-    service, offset = LockService(clients=2, max_token=15), 0
+    service = LockService(clients=2, max_token=15)
+    offset = 0
 
     def real(value):
         if hasattr(value, "token"):

@@ -62,7 +62,8 @@ def commit() -> ProtocolReport:
     """Two-phase commit with a crash, messages, and code that parts from the flawed design."""
     loaded = replay.load(CORPUS / "two-phase-commit-system" / "C07-yes-not-forced.itf.json")
     against = "two-phase-commit"
-    flawed, correct = replay.run(loaded, against), replay.run(loaded, against + replay.CORRECT)
+    flawed = replay.run(loaded, against)
+    correct = replay.run(loaded, against + replay.CORRECT)
     about = loaded.trace.meta
     readings = {FLAWED: judge_replay(about, flawed, correct), CORRECT: of_correct(about, correct)}
     instance = loaded.instance
@@ -77,10 +78,8 @@ def commit() -> ProtocolReport:
     )
     judged = job_result("commit", "C07", Verdict.VIOLATED, {"AC1": "violated"}, violates="AC1")
     flaw = FlawDescription("C07", "yes_not_forced", "YES is sent too early", "")
-    case, glossary = (
-        ReportedInstance(judged, (flaw,), shown=shown),
-        glossary_of(loaded.model, instance),
-    )
+    case = ReportedInstance(judged, (flaw,), shown=shown)
+    glossary = glossary_of(loaded.model, instance)
     return ProtocolReport("commit", "Commit", "", (), (case,), glossary=glossary)
 
 

@@ -60,7 +60,8 @@ def browser() -> Iterator[Any]:
 @pytest.fixture(scope="module")
 def tab(browser: Any) -> tuple[Any, list[str]]:
     """One tab for all tests, and its complaints. It may ask for nothing but its page."""
-    one, complaints = browser.new_page(), []
+    one = browser.new_page()
+    complaints = []
     one.set_default_timeout(PATIENCE)
     expect.set_options(timeout=PATIENCE)
     one.on("console", lambda message: complaints.append(message.text))
@@ -246,7 +247,8 @@ def test_paper_has_every_counterexample_with_its_changes(page: Any, address: str
 
 def test_a_spec_is_explored_by_keyboard_and_reloads(page: Any, tmp_path: Any) -> None:
     file = write(tmp_path, "lock.py", edited(LOCK, ("gives the lock back", "<img src=x> leaves")))
-    state, ready = page.locator(STATE), page.locator(".moves:not([aria-busy])")
+    state = page.locator(STATE)
+    ready = page.locator(".moves:not([aria-busy])")
     with served(f"{file}:Lock", tmp_path / "traces") as server:
         page.goto(server.url)
         expect(ready).to_contain_text("All 3 states")
@@ -357,7 +359,8 @@ def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
     target = with_settings(find_target("raft", None, None), ["nodes=1"], ())
     (node,) = target.nodes
     fault = InjectedFault(ScheduledFault(1, "<img src=x>", 1, 1, (node,)), 1, 2)
-    usage, exits = [(1, [(9, 0)]), (2, [(None, 1)])], [(1, "n1", "with <img src=x>")]
+    usage = [(1, [(9, 0)]), (2, [(None, 1)])]
+    exits = [(1, "n1", "with <img src=x>")]
     judged = check_history(file, "register")
     run = StressRunResult(tmp_path, judged, injected=[fault], exits=exits, usage=usage)
     drawn = timeline.timeline("a run", run, target)

@@ -213,7 +213,8 @@ def test_a_fork_beside_one_of_our_threads_is_noticed(nested: bool) -> None:
 
 
 def test_a_fork_beside_a_call_that_hangs_is_allowed() -> None:
-    inside, ending = threading.Event(), threading.Event()
+    inside = threading.Event()
+    ending = threading.Event()
     with closing(ThreadExecutor(0.01)) as calls:
         while not inside.is_set():
             with pytest.raises(ReplayStopped):

@@ -47,7 +47,8 @@ def test_servers_and_their_data_go_with_a_killed_launcher(tmp_path, launcher):
         (tmp_path / name).chmod(0o700)
     (scratch := tmp_path / "scratch").mkdir()
     own = {"PATH": str(tmp_path), "TMPDIR": str(scratch), "QUORATE_ZOOKEEPER": str(tmp_path)}
-    command, env = [sys.executable, *words], {**os.environ, **own}
+    command = [sys.executable, *words]
+    env = {**os.environ, **own}
     with subprocess.Popen(command, cwd=tmp_path, env=env, stdin=subprocess.PIPE) as parent:
         try:
             assert until(lambda: len([*tmp_path.glob("of-*")]) == 2 * servers)

@@ -32,7 +32,8 @@ def macos(tmp_path, monkeypatch):
 
 
 def test_free_memory_follows_what_is_taken_and_given_back(macos):
-    before, budget = memory.free_memory(), HistoryBudget(memory=32 * MIB)
+    before = memory.free_memory()
+    budget = HistoryBudget(memory=32 * MIB)
     taken = b"x" * (64 * MIB)
     assert before - memory.free_memory() > 48 * MIB
     with pytest.raises(LimitReached, match="memory limit of 32 MiB"):

@@ -97,8 +97,10 @@ class Courier(Spec):
 
 def lasso(instance, claim: str, steps: str) -> Trace:
     """The run with these actions; `|` stands where the loop begins."""
-    semantics, words = instance.evaluator(), steps.split()
-    states, labels = [semantics.initial_states()[0]], []
+    semantics = instance.evaluator()
+    words = steps.split()
+    states = [semantics.initial_states()[0]]
+    labels = []
     for word in steps.replace("|", "").split():
         step = next(one for one in semantics.successors(states[-1]) if one.label.action == word)
         states.append(step.target)
@@ -127,11 +129,14 @@ class Code:
     def apply(self, label, before, after):
         match label.action:
             case "send" if self.tries and not (self.flying or self.got):
-                self.sent, self.flying, self.tries = True, True, self.tries - 1
+                self.sent = True
+                self.flying = True
+                self.tries = self.tries - 1
             case "lose":
                 self.flying = False
             case "receive" if self.flying or self.got or self.polls:
-                self.flying, self.got = False, True
+                self.flying = False
+                self.got = True
             case _:
                 raise StepRefused("not now")
 
@@ -152,4 +157,6 @@ class Unforked(Code):
     fork = None
 
 
-adapter, trusting, lazy = Code(), Code(trusted=("send",)), Code(tries=1)
+adapter = Code()
+trusting = Code(trusted=("send",))
+lazy = Code(tries=1)

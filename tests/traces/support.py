@@ -190,7 +190,8 @@ def _finish() -> Action:
 def _agree() -> Expr:
     """No node has committed while another has aborted."""
     nodes = Apply(SetType(NODE), Op.DOMAIN)
-    a, b = Local(NODE, "a"), Local(NODE, "b")
+    a = Local(NODE, "a")
+    b = Local(NODE, "b")
     both = Apply(BOOL, Op.AND, (is_phase(a, "COMMITTED", 50), is_phase(b, "ABORTED", 50)))
     found = Comprehension(
         BOOL, Fold.ANY, (Binder("a", NODE, nodes), Binder("b", NODE, nodes)), both
@@ -200,7 +201,8 @@ def _agree() -> Expr:
 
 def _finished() -> Expr:
     """Some node has an outcome."""
-    nodes, a = Apply(SetType(NODE), Op.DOMAIN), Local(NODE, "a")
+    nodes = Apply(SetType(NODE), Op.DOMAIN)
+    a = Local(NODE, "a")
     either = Apply(BOOL, Op.OR, (is_phase(a, "COMMITTED", 60), is_phase(a, "ABORTED", 60)))
     return Comprehension(BOOL, Fold.ANY, (Binder("a", NODE, nodes),), either)
 
@@ -252,7 +254,8 @@ def run(steps: Iterable[str], meta: TraceMeta | None = None) -> Trace:
     semantics = IREvaluator(VOTE, UNIVERSE)
     (state,) = semantics.initial_states()
     assert isinstance(state, tuple)
-    states, labels = [state], []
+    states = [state]
+    labels = []
     for text in steps:
         taken = next(t for t in semantics.successors(states[-1]) if text in str(t.label))
         assert isinstance(taken.target, tuple)

@@ -28,7 +28,8 @@ def instance_of(spec):
 
 def walk(instance, choose, length):
     semantics = instance.evaluator()
-    states, labels = [semantics.initial_states()[0]], []
+    states = [semantics.initial_states()[0]]
+    labels = []
     for _ in range(length):
         step = choose(semantics.successors(states[-1]))
         states.append(step.target)
@@ -84,7 +85,9 @@ def changed(spec, nodes, state, lines, random):
 
 @pytest.mark.parametrize("spec", [Cluster, PlainCluster])
 def test_changing_only_unmarked_values_leaves_a_claim_false(spec):
-    instance, random, seen = instance_of(spec), Random(1), set()
+    instance = instance_of(spec)
+    random = Random(1)
+    seen = set()
     nodes = list(instance.universe.nodes["nodes"])
     more = "write(node1) write(node2) advance(node2) hold(node1) toggle(node1)"
     rare = scripted(instance, f"{TWO_LEAD} {more}")

@@ -89,7 +89,8 @@ def test_the_copies_in_a_bag_are_told_by_their_difference():
 
 def test_a_short_window_hides_the_network_but_not_a_record_of_messages():
     message = GenericRecord("Deposit", (("amount", 1),))
-    none, one = frozenset(), frozenset({message})
+    none = frozenset()
+    one = frozenset({message})
     labels = Label("pay", Kind.INTERNAL), Label("book", Kind.DELIVER, (("message", message),))
     states = (none, none), (one, none), (none, one)
     trace = Trace(("network", "known"), states, labels, TraceMeta("any"))

@@ -24,9 +24,11 @@ AROUND = [  # in the spec, and in an adapter
 
 def test_a_part_is_hidden_exactly_if_two_values_agree_with_it():
     for layers, leaf in product(product(AROUND, repeat=2), (0, IGNORE, any_of(0), any_of(0, 1))):
-        values, shown = [0, 1], leaf
+        values = [0, 1]
+        shown = leaf
         for ours, theirs in layers:
-            values, shown = list(map(ours, values)), theirs(shown)
+            values = list(map(ours, values))
+            shown = theirs(shown)
         blind = not any(list(differences(one, shown, "x")) for one in values)
         assert bool(list(hidden_parts(shown, "x"))) == blind, shown
 

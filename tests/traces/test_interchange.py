@@ -331,10 +331,8 @@ def test_the_order_of_nodes_is_not_guessed(tmp_path: Path, names: list[object]) 
 
 def test_fields_are_read_in_any_case_and_tell_records_apart() -> None:
     instance = instantiate(Bully, {"nodes": 1})
-    reader, kind = (
-        ForeignValueReader(instance.ir, instance.universe),
-        instance.ir.variable("last").type,
-    )
+    reader = ForeignValueReader(instance.ir, instance.universe)
+    kind = instance.ir.variable("last").type
     (node,) = instance.universe.nodes["nodes"]
     fields = {"srcId": 1, "isUp": True}
     for item in (fields, {"tag": "Reply", "value": fields}, {"mtype": "reply", **fields}):

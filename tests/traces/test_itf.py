@@ -141,7 +141,8 @@ def test_a_file_of_itf_py_without_its_spec_is_shown() -> None:
 
 @pytest.mark.parametrize("empty", [{}, [], {"#tup": []}, None])
 def test_a_variant_without_payload_is_read_in_every_form(empty: object) -> None:
-    ack, nack = RecordType("Ack", ()), RecordType("Nack", ())
+    ack = RecordType("Ack", ())
+    nack = RecordType("Nack", ())
     kind = UnionType((ack, nack))
     universe = universe_of(kind)
     codec = ValueCodec(universe)
@@ -152,10 +153,12 @@ def test_a_variant_without_payload_is_read_in_every_form(empty: object) -> None:
 
 def test_no_record_without_fields_is_written() -> None:
     """Apalache refuses them. Readers of earlier releases take `[]` for one, too."""
-    ack, nack = RecordType("Ack", ()), RecordType("Nack", (("round", IntType(0, 1)),))
+    ack = RecordType("Ack", ())
+    nack = RecordType("Nack", (("round", IntType(0, 1)),))
     both = UnionType((ack, nack))
     universe = universe_of(both)
-    codec, value = ValueCodec(universe), universe.records["Ack"]()
+    codec = ValueCodec(universe)
+    value = universe.records["Ack"]()
     assert codec.encode(value, both) == {"tag": "Ack", "value": []}
     assert codec.encode(value, ack) == []
     assert apalache_type(both) == "Ack(Seq(Int)) | Nack({ round: Int })"

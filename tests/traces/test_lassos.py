@@ -23,7 +23,8 @@ from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.tlc import tlc_json
 from quorate.traces.trace import TraceMeta
 
-AROUND, STOPS = "send | lose send", "send lose |"
+AROUND = "send | lose send"
+STOPS = "send lose |"
 
 
 @cache
@@ -68,8 +69,10 @@ def test_the_reference_judges(switch, claim, steps, answer, told):
 
 def test_an_engine_s_wrong_lasso_is_an_internal_error():
     spec = courier()
-    trace, (arrives, surely, *_) = lasso(spec, "arrives", AROUND), spec.ir.properties
-    confirm, run = TraceConfirmer(spec, "test", ()).lasso, ReferenceRun(trace.states, trace.labels)
+    trace = lasso(spec, "arrives", AROUND)
+    arrives, surely, *_ = spec.ir.properties
+    confirm = TraceConfirmer(spec, "test", ()).lasso
+    run = ReferenceRun(trace.states, trace.labels)
     assert confirm(run, 1, arrives).trace.loop == 1
     for wrong, told in [
         ((run, 1, surely), "not fair"),
@@ -109,7 +112,8 @@ def test_code_reproduces_only_a_loop_that_it_can_stay_in(steps, code, outcome, t
 
 def test_only_a_loop_of_the_correct_spec_has_a_way_out():
     trace = lasso(courier(), "surely", "send lose | send lose")
-    same, other = courier(), courier("gives_up")
+    same = courier()
+    other = courier("gives_up")
     longer = escape_path(trace, same.evaluator(), same.ir, same.universe)
     assert [one.action for one in longer.labels[4:]] == ["send", "receive"]
     assert escape_path(trace, other.evaluator(), other.ir, other.universe) is None

@@ -11,7 +11,8 @@ def test_properties_are_told_for_each_state_and_step() -> None:
     loaded = replay.load(
         CORPUS / "two-phase-commit" / "C08-missing-vote-transaction-commit.itf.json"
     )
-    instance, trace = loaded.instance, loaded.trace
+    instance = loaded.instance
+    trace = loaded.trace
     found = property_values(trace, instance.evaluator(), instance.ir, instance.universe)
     by_name = {one.name: one for one in found}
     assert by_name.keys() == {p.name for p in instance.ir.properties} | {"transaction_commit"}

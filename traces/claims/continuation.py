@@ -67,7 +67,8 @@ def _one_more(trace: Trace, semantics: Semantics) -> Trace | None:
 
 
 def _longer(trace: Trace, came: dict[State, tuple[State, Transition] | None], last: State) -> Trace:
-    states, labels = [last], []
+    states = [last]
+    labels = []
     while (step := came[states[-1]]) is not None:
         states.append(step[0])
         labels.append(step[1].label)

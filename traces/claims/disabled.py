@@ -155,7 +155,8 @@ def guards_of(action: Action) -> tuple[FalseGuard, ...]:
 
 def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:
     """The guards that give an action's parameters their values, as `message in network` does."""
-    evaluator, found = IREvaluator(ir, universe), list[FalseGuard]()
+    evaluator = IREvaluator(ir, universe)
+    found = list[FalseGuard]()
     for depth, parameter in enumerate(action.parameters):
         naming = (
             FalseGuard(_text(one.span or guard.span, one), one.span or guard.span, ())
@@ -214,7 +215,8 @@ class _FalseGuardRecorder(IREvaluator):
         """Yield the values a conjunct reads; for a quantifier, at its first counterexamples."""
         match conjunct:
             case Comprehension(_, Fold.ALL):
-                quantified, breaking = conjunct, False
+                quantified = conjunct
+                breaking = False
             case Apply(_, Op.NOT, (Comprehension(_, Fold.ANY) as quantified,)):
                 breaking = True
             case _:
@@ -244,7 +246,8 @@ class _FalseGuardRecorder(IREvaluator):
         seen: set[str] = set()
         for place in _places(expr):
             try:
-                name, value = self._name(place, frame), self._value(place, frame)
+                name = self._name(place, frame)
+                value = self._value(place, frame)
             except (Trapped, KeyError):
                 # Below a quantifier, whose variable has no value here.
                 continue

@@ -135,7 +135,8 @@ def _under_cpython(
     from quorate.language.cpython.machine import AliasedState
     from quorate.language.cpython.semantics import CPythonSemantics
 
-    reference, step = instance.reference(), slice(max(index - 1, 0), index + 1)
+    reference = instance.reference()
+    step = slice(max(index - 1, 0), index + 1)
     if trace.variables != tuple(one.name for one in instance.ir.variables):
         return None, []
     if isinstance(reference, ReferenceSemantics):

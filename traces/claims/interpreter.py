@@ -50,7 +50,8 @@ class _Jump(Exception):
     """A `return` with its value, a `break` or a `continue`."""
 
     def __init__(self, statement: ast.stmt, value: TracedValue | None = None) -> None:
-        self.statement, self.value = statement, value or TracedValue(None)
+        self.statement = statement
+        self.value = value or TracedValue(None)
 
 
 @dataclass(frozen=True)
@@ -81,7 +82,8 @@ class _ClaimInterpreter:
     """One evaluation. `trail` has the reasons for the way that it has taken so far."""
 
     def __init__(self, machine: SpecMachine, states: Sequence[Snapshot], *, follows: bool) -> None:
-        self._machine, self._view = machine, machine.objects.view
+        self._machine = machine
+        self._view = machine.objects.view
         self._files = machine.files if follows else set()
         self._specs = [machine.objects.live(one)[0] for one in states]
         self._states = {id(one): at for at, one in enumerate(self._specs)}
@@ -104,7 +106,8 @@ class _ClaimInterpreter:
     @contextlib.contextmanager
     def _watching(self) -> Iterator[None]:
         """Within it, a variable that CPython reads is a reason."""
-        cls, variables = self._machine.objects.cls, self._machine.program.variables
+        cls = self._machine.objects.cls
+        variables = self._machine.program.variables
         get = cls.__getattribute__
 
         def watched(spec: object, name: str) -> Any:
@@ -165,7 +168,8 @@ class _ClaimInterpreter:
         bound = signature_of(function, follow_wrapped=False).bind(*given, **named)
         bound.apply_defaults()
         frame = _Frame(function, {}, any(may_change(one, _MUTATORS) for one in body))
-        start, result = len(self._used), TracedValue(None)
+        start = len(self._used)
+        result = TracedValue(None)
         try:
             for name, one in bound.arguments.items():
                 argument = one if isinstance(one, TracedValue) else TracedValue(one)
@@ -231,7 +235,8 @@ class _ClaimInterpreter:
         self._note(source.reasons if exits is not None else (*source.reasons, *source.rest))
         left: list[tuple[Exception, Reasons]] = []
         for element in map(TracedValue, whole.value) if may_grow else source.parts or ():
-            start, inner = len(self.trail), frame if exits is None else frame.nested()
+            start = len(self.trail)
+            inner = frame if exits is None else frame.nested()
             self._note(self._iteration(node.target, element, inner))
             try:
                 self._block(node.body, inner)
@@ -329,7 +334,8 @@ class _ClaimInterpreter:
         return self._value(node.value, frame), node.attr
 
     def _attribute(self, owner: TracedValue, name: str) -> TracedValue:
-        whole, at = owner.value, self._states.get(id(owner.value))
+        whole = owner.value
+        at = self._states.get(id(owner.value))
         if at is not None and name in self._machine.program.variables:
             value = object.__getattribute__(whole, name)
             return TracedValue(value, owner.exact, StatePart(at, name))
@@ -349,7 +355,9 @@ class _ClaimInterpreter:
 
     def _either(self, node: ast.BoolOp, frame: _Frame) -> TracedValue:
         """Evaluate `and` or `or`. Among bools, the operand that ends it decides it alone."""
-        start, deciding, are_bools = len(self.trail), isinstance(node.op, ast.Or), True
+        start = len(self.trail)
+        deciding = isinstance(node.op, ast.Or)
+        are_bools = True
         for operand in node.values:
             found = self._value(operand, frame)
             are_bools &= type(found.value) is bool
@@ -371,7 +379,8 @@ class _ClaimInterpreter:
         return TracedValue(value)
 
     def _call(self, node: ast.Call, frame: _Frame) -> TracedValue:
-        owner, name = TracedValue(None), ""
+        owner = TracedValue(None)
+        name = ""
         if isinstance(node.func, ast.Attribute):
             owner, name = self._owner(node.func, frame)
         given = [self._value(one, frame) for one in node.args]
@@ -399,7 +408,8 @@ class _ClaimInterpreter:
 
     def _elements(self, whole: TracedValue) -> TracedValue:
         """A collection with its `parts`."""
-        value, place = whole.value, whole.place
+        value = whole.value
+        place = whole.place
         if whole.parts is not None:
             return whole
         # The first witness must be the same in every process.
@@ -418,7 +428,8 @@ class _ClaimInterpreter:
 
     def _entries(self, mapping: TracedValue, name: str) -> TracedValue:
         """`keys()`, `values()` or `items()` of a mapping that has a place."""
-        keys, parts = self._elements(mapping), []
+        keys = self._elements(mapping)
+        parts = []
         for key in keys.parts or ():
             value = self._item(mapping, key.value)
             pair = TracedValue((key.value, value.value), parts=(TracedValue(key.value), value))
@@ -429,7 +440,9 @@ class _ClaimInterpreter:
     def _comprehension(
         self, node: ast.GeneratorExp | ast.ListComp | ast.SetComp, frame: _Frame
     ) -> TracedValue:
-        start, parts, failure = len(self.trail), list[TracedValue](), None
+        start = len(self.trail)
+        parts = list[TracedValue]()
+        failure = None
         try:
             for inner, reasons in self._iterations(node.generators, frame, ()):
                 part = self._value(node.elt, inner)
@@ -455,7 +468,8 @@ class _ClaimInterpreter:
         source = self._elements(self._value(loops[0].iter, frame))
         self._note((*source.reasons, *source.rest))
         for element in source.parts or ():
-            start, inner = len(self.trail), frame.nested()
+            start = len(self.trail)
+            inner = frame.nested()
             self._note(self._iteration(loops[0].target, element, inner))
             if all(self._is_true(self._value(test, inner)) for test in loops[0].ifs):
                 own = *outer, *source.reasons, *self.trail[start:]

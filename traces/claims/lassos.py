@@ -99,7 +99,9 @@ class LassoCycle:
 
     def __init__(self, trace: Trace, semantics: Semantics, ir: SpecIR) -> None:
         assert trace.loop is not None
-        self.trace, self.semantics, self.ir = trace, semantics, ir
+        self.trace = trace
+        self.semantics = semantics
+        self.ir = ir
         self.claim: Property = next(p for p in ir.properties if p.name == trace.meta.property)
         self.fairness = assumed_fairness(ir, self.claim)
         self.places = range(trace.loop, max(trace.loop + 1, len(trace.labels)))
@@ -135,7 +137,9 @@ class LassoCycle:
 
     def failure(self, arguments: tuple[Value, ...]) -> str:
         """Describe how the claim fails for these arguments; empty if it holds."""
-        name, states, start = self.claim.name, self.trace.states, self.places.start
+        name = self.claim.name
+        states = self.trace.states
+        start = self.places.start
         goal = call_text(name, arguments)
         true = [self.semantics.holds(name, state, arguments=arguments) for state in states]
         if self.claim.kind is PropertyKind.EVENTUALLY_ALWAYS and any(true[start:]):
@@ -157,7 +161,8 @@ class LassoCycle:
 
     def objection(self) -> LassoVerdict | None:
         """Find an assumption of the claim that the run does not meet."""
-        claim, states = self.claim, self.trace.states
+        claim = self.claim
+        states = self.trace.states
         for at in self.places:
             if claim.once is not None and not self.semantics.settled(claim.name, states[at]):
                 return LassoVerdict(False, f"{claim.once_name} is false in state {at} of the loop")

@@ -57,7 +57,8 @@ def verify_claim(
 
     Raises TraceError where the spec has no such property.
     """
-    kind, name = trace.meta.property_kind, trace.meta.property
+    kind = trace.meta.property_kind
+    name = trace.meta.property
     judge = _JUDGES.get(kind)
     if judge is None:
         return ClaimVerdict(True, "the trace makes no claim")
@@ -145,7 +146,8 @@ def _always(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 
 def _inductive(subject: _TraceUnderCheck) -> ClaimVerdict:
-    name, states = subject.name, subject.trace.states
+    name = subject.name
+    states = subject.trace.states
     if not all(subject.semantics.holds(name, state) for state in states[:-1]):
         return ClaimVerdict(False, f"{name} is violated before the last step")
     try:
@@ -203,7 +205,9 @@ def _bounds(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 def _assertion(subject: _TraceUnderCheck) -> ClaimVerdict:
     """Check that an assertion fails: in the trace's last step, or else in a property."""
-    ir, semantics, step = subject.ir, subject.semantics, subject.trace.meta.trap
+    ir = subject.ir
+    semantics = subject.semantics
+    step = subject.trace.meta.trap
     found: list[tuple[str, State | Trap] | None]
     if step is None:
         items = [one for one in ir.properties if one.name == subject.name] or ir.properties
@@ -223,7 +227,9 @@ def _assertion(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
     """Check that a property traps at the end of a `bounds` trace that has no failing step."""
-    ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
+    ir = subject.ir
+    semantics = subject.semantics
+    states = subject.trace.states
     search = partial(trapping_property, semantics, subject.universe, ir.properties, ir.refinements)
     found = search(states[-1])
     if found is None:
@@ -237,7 +243,8 @@ def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
 def _refinement(subject: _TraceUnderCheck) -> ClaimVerdict:
     from quorate.language.cpython.semantics import CPythonSemantics
 
-    name, states = subject.name, subject.trace.states
+    name = subject.name
+    states = subject.trace.states
     refinement = next(one for one in subject.ir.refinements if one.name == name)
     before = states[-2] if len(states) > 1 else None
     if isinstance(subject.semantics, CPythonSemantics):
@@ -292,8 +299,10 @@ def _reachable(
     subject: _TraceUnderCheck, by: tuple[str, ...], wanted: Callable[[State], bool]
 ) -> bool | None:
     """Return True if these actions can reach a wanted state; None beyond SEARCH_LIMIT."""
-    semantics, start = subject.semantics, subject.last
-    seen, queue = {start}, deque([start])
+    semantics = subject.semantics
+    start = subject.last
+    seen = {start}
+    queue = deque([start])
     # The evaluator says which steps there are: the reference takes long to try all.
     evaluator = semantics_of(subject.ir, subject.universe)
     while queue:

@@ -16,7 +16,11 @@ from ..trace import Trace
 from .contrasts import net_elements
 from .edits import state_edits
 
-OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
+OLD = "red"
+NEW = "green"
+STEP = "bold cyan"
+FAINT = "dim"
+BAD = "bold red"
 
 
 def why_lines(why: Explanation, most: int | None = None) -> Iterator[Text]:

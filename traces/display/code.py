@@ -42,7 +42,8 @@ def as_code(trace: Trace, instance: Instance) -> str:
 
 def _claim(trace: Trace, spec: type) -> str:
     """Write the final claim, as an assertion if the spec has a method for it."""
-    name, kind = trace.meta.property, trace.meta.property_kind
+    name = trace.meta.property
+    kind = trace.meta.property_kind
     if kind in ("always", "sometimes") and hasattr(spec, name):
         return f"assert {'not ' if kind == 'always' else ''}spec.{name}()"
     return f"# {trace.claim}"

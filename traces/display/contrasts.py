@@ -33,7 +33,8 @@ def contrast(found: Sequence[FieldDiff], left: str, right: str) -> Iterator[str]
 
 def net_elements(found: FieldDiff) -> tuple[list[str], list[str]]:
     """The elements that only one side has. Of a bag, those are the further copies."""
-    left, right = Counter[str](), Counter[str]()
+    left = Counter[str]()
+    right = Counter[str]()
     for counts, texts in ((left, found.left), (right, found.right)):
         for text in texts:
             copies = _COPIES.fullmatch(text)

@@ -65,7 +65,8 @@ def events_of(
     anyone = roles.get(ANY_STEP, SYSTEM)
     sent = sent_in(trace, labels) if any(one.source for one in found) else [None] * len(labels)
     for at, (label, event) in enumerate(zip(labels, found, strict=True)):
-        source, target = event.source, event.target
+        source = event.source
+        target = event.target
         numbered = NUMBERED in roles or named[at].parameters != label.parameters
         if roles and target == SYSTEM and label.kind in OF_THE_NETWORK and not message_of(label):
             target = "network"

@@ -54,7 +54,9 @@ def _broken(line: Text, width: int) -> Iterator[Text]:
     columns = _COLUMN.finditer(set_cell_size(text[:width], width // 2))
     hanging = min(len(text) - len(text.lstrip()) + 2, width // 2)
     indent = max((cell_len(text[: one.end()]) for one in columns), default=hanging)
-    start, end, cuts = 0, 0, list[int]()
+    start = 0
+    end = 0
+    cuts = list[int]()
     for first, last in _words(text, width - indent):
         if end and indent * bool(cuts) + cell_len(text[start:last]) > width:
             cuts += end, first

@@ -72,7 +72,9 @@ def roles_of(spec: type) -> dict[str, str]:
     no node. It takes all steps whose docstrings have this subject, and the most common role takes
     those of nobody. Without any, they go to the subject of the spec's docstring, or to its name.
     """
-    kinds, definite, roles = step_kinds(spec), {}, {}
+    kinds = step_kinds(spec)
+    definite = {}
+    roles = {}
     for name, functions in _actions(spec).items():
         found = next(filter(None, map(_subject, functions)), None)
         if found is None or kinds[name] in OF_THE_NETWORK:
@@ -173,7 +175,8 @@ def _meanings(owner: type) -> Iterator[tuple[str, str]]:
     made = (n.body for n in body if isinstance(n, ast.FunctionDef) and n.name == "__init__")
     statements = [*body, *next(made, ())]
     names = vars(sys.modules[owner.__module__])
-    group, end = "", 0
+    group = ""
+    end = 0
     for node, below in zip(statements, [*statements[1:], None], strict=True):
         if not isinstance(node, ast.AnnAssign | ast.Assign):
             continue

@@ -32,7 +32,8 @@ def mermaid(trace: Trace, *, participants: Participants | None = None, limit: in
     lines += [f"    participant {keys[name]} as {escape(name)}" for name in names]
     steps = [_line(event, number, keys) for number, event in enumerate(found, start=1)]
     if trace.loop is None:
-        last, steps = steps[-1:], steps[:-1]
+        last = steps[-1:]
+        steps = steps[:-1]
     else:
         around = _at_most(max(limit // 2, limit - 4 - trace.loop), steps[trace.loop :], across)
         around = around or [f"    Note over {across}: nothing more happens"]
@@ -52,7 +53,8 @@ def _at_most(space: int, steps: list[str], across: str) -> list[str]:
     """The steps, with a note for those in the middle that have no room."""
     if len(steps) <= space:
         return steps
-    first, rest = space // 2, space - space // 2
+    first = space // 2
+    rest = space - space // 2
     note = f"    Note over {across}: {counted(len(steps) - space, 'step')} left out"
     return [*steps[:first], note, *steps[len(steps) - rest :]]
 

@@ -174,7 +174,8 @@ def _move(trace: Trace, index: int) -> Iterator[Text]:
 
 
 def _changes(trace: Trace, index: int, full: bool, why: Explanation | None) -> Iterator[Text]:
-    before, after = trace.shown(index - 1), trace.shown(index)
+    before = trace.shown(index - 1)
+    after = trace.shown(index)
     found = marked_first(changes_of(trace, index), why)
     width = max((len(one.field) for one in found), default=0)
     for one in found:

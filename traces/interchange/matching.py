@@ -61,7 +61,9 @@ class _TraceMatcher:
         """The whole trace."""
         found = self._states()
         self._require_initial(found[0])
-        states, labels, places = [found[0]], [], [0]
+        states = [found[0]]
+        labels = []
+        places = [0]
         for index, (before, after) in enumerate(pairwise(found), start=1):
             label = self._label(before, after, index)
             if label is not None:
@@ -74,7 +76,8 @@ class _TraceMatcher:
         trace.validate()
         if not trace.is_lasso:  # Apalache's flag may be set on the way to a broken invariant
             return replace(trace, loop=None)
-        ir, universe = self.instance.ir, self.instance.universe
+        ir = self.instance.ir
+        universe = self.instance.universe
         return refuting(trace, self.semantics, ir, universe) or trace
 
     def _states(self) -> list[State]:
@@ -155,7 +158,8 @@ class _TraceMatcher:
 
     def _false_guards(self, state: State, arrival: ImportedStep) -> list[str]:
         """List an action's false guards, for the arguments that have the fewest."""
-        ir, universe = self.instance.ir, self.instance.universe
+        ir = self.instance.ir
+        universe = self.instance.universe
         action = next((a for a in ir.actions if qualified(a.name, [arrival.action])), None)
         if action is None:
             return []

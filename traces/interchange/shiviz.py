@@ -43,7 +43,8 @@ def _cause(trace: Trace, index: int, clocks: list[Clock]) -> Clock:
     message = message_of(trace.labels[index])
     if message is not None:
         for earlier in reversed(range(index)):
-            before, after = trace.states[earlier], trace.states[earlier + 1]
+            before = trace.states[earlier]
+            after = trace.states[earlier + 1]
             if _holds(after, message) and not _holds(before, message):
                 return clocks[earlier]
     return {}

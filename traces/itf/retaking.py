@@ -56,10 +56,13 @@ def _names(instance: Instance) -> tuple[str, ...]:
 
 class _Retaking:
     def __init__(self, document: ItfDocument, instance: Instance, completes: bool) -> None:
-        self._document, self._ir = document, instance.ir
-        self._semantics, self._codec = instance.evaluator(), ValueCodec(instance.universe)
+        self._document = document
+        self._ir = instance.ir
+        self._semantics = instance.evaluator()
+        self._codec = ValueCodec(instance.universe)
         self._has_lost_types = not (instance.compiled or is_untyped(document))
-        self._names, self._header = _names(instance), document.required_header()
+        self._names = _names(instance)
+        self._header = document.required_header()
         self._processes = instance.processes
         tables = *self._header.processes, *instance.processes
         self._locals = {name for one in tables for name in one.variables}
@@ -70,7 +73,8 @@ class _Retaking:
         require_variables(document, self._ir, self._locals)
 
     def trace(self) -> Trace:
-        document, loop = self._document, self._document.loop
+        document = self._document
+        loop = self._document.loop
         starts = [one for one in self._semantics.initial_states() if not isinstance(one, Trap)]
         if self._header.property_kind == "inductive" and not self._has_lost_types:
             starts = self._anywhere(starts)
@@ -92,7 +96,8 @@ class _Retaking:
             steps = self._semantics.successors(state) if len(starts) < _LENDERS else ()
             ends = dict.fromkeys(one.target for one in steps if not isinstance(one.target, Trap))
             starts += [one for one in ends if one not in starts]
-        first, where = self._document.states[0], f"{self._document.path}: state 0"
+        first = self._document.states[0]
+        where = f"{self._document.path}: state 0"
         stored = {
             at: self._codec.decode(first[one.name], one.type, f"{where}, {one.name}")
             for at, one in enumerate(self._ir.variables)
@@ -120,7 +125,8 @@ class _Retaking:
 
     def _stored(self, run: Trace) -> State:
         """The stored state at the end of a run, with the run's own locals."""
-        index, values = len(run.labels), []
+        index = len(run.labels)
+        values = []
         for variable, own in zip(self._ir.variables, run.states[-1], strict=True):
             where = f"{self._document.path}: state {index}, {variable.name}"
             item = self._document.states[index].get(variable.name)
@@ -139,7 +145,8 @@ class _Retaking:
         given = object_at(object_at(item, where).get("parameters", {}), f"{where}, parameters")
         blank = item | {"parameters": dict.fromkeys(given)}
         label = decode_label(blank, where, self._ir, self._codec)
-        names, bindings = [name for name, _ in label.parameters], self._ir.semantics.bindings
+        names = [name for name, _ in label.parameters]
+        bindings = self._ir.semantics.bindings
         known = (
             one
             for state in states

@@ -53,7 +53,8 @@ def python_graph(
         raise no_next_state(instance, finding.trap)
     numbers = {state: at for at, state in enumerate(search.states)}
     initial = [*search.initial, *(numbers.setdefault(s, len(numbers)) for s in search.unexpanded)]
-    first, steps = [0], []
+    first = [0]
+    steps = []
     for edges in search.edges or ():
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]

@@ -97,8 +97,12 @@ def _as_swaps(
     model: KeyValueModel, operations: Sequence[Operation], budget: HistoryBudget, *, joins: bool
 ) -> list[Cell] | None:
     """The cells of a `_SwapModel`; None unless each read can be made of appends in only one way."""
-    cells, kind, spell = model.plain_cells(operations, budget), str if joins else tuple, _Spelling()
-    written, seen, appends = {model.initial}, set(), dict[str, Operation]()
+    cells = model.plain_cells(operations, budget)
+    kind = str if joins else tuple
+    spell = _Spelling()
+    written = {model.initial}
+    seen = set()
+    appends = dict[str, Operation]()
     for one, (test, expected, effect, value) in zip(budget.each(operations), cells, strict=True):
         if effect == APPEND:
             text = value if joins else spell((value,))
@@ -136,8 +140,11 @@ class _AppendParser:
     def __init__(
         self, bases: dict[str, Any], appends: dict[str, Operation], budget: HistoryBudget
     ) -> None:
-        self._bases, self._appends, self._budget = bases, appends, budget
-        self._starts, self._sizes = sorted({*map(len, bases)}), sorted({*map(len, appends)})
+        self._bases = bases
+        self._appends = appends
+        self._budget = budget
+        self._starts = sorted({*map(len, bases)})
+        self._sizes = sorted({*map(len, appends)})
         self.states: dict[str, Any] = {}
         """The last append of each text, or its written value; `_UNSEEN` if nothing can give it."""
         self.before: dict[Operation, Any] = {}
@@ -145,11 +152,16 @@ class _AppendParser:
 
     def parse(self, texts: Iterable[str]) -> bool:
         """False if a text is ambiguous. One pass over a text serves all of its prefixes."""
-        longest, ways, done = "", dict[int, tuple[int, Any]](), dict[int, bool]()
+        longest = ""
+        ways = dict[int, tuple[int, Any]]()
+        done = dict[int, bool]()
         for text in self._budget.each(sorted(texts, reverse=True)):
             if not longest.startswith(text):
-                longest, ways, done = text, self._ways(text), {}
-            end, path = len(text), []
+                longest = text
+                ways = self._ways(text)
+                done = {}
+            end = len(text)
+            path = []
             while end in ways and end not in done:
                 if ways[end] is _AMBIGUOUS:
                     return False
@@ -190,7 +202,8 @@ class _PrefixModel(KeyValueModel):
         self, model: KeyValueModel, every: Sequence[Operation], budget: HistoryBudget
     ) -> None:
         super().__init__(model.name, model.signatures)
-        self.initial, self._spell = model.initial, _Spelling()
+        self.initial = model.initial
+        self._spell = _Spelling()
         seen: dict[Any, set[str]] = defaultdict(set)
         for one in budget.each(every):
             value = one.value[0] if one.f in SWAPS else one.result if one.f in READS else None
@@ -209,7 +222,8 @@ class _PrefixModel(KeyValueModel):
         if state is _UNSEEN:
             return [(NOTHING, state)]
         ((_, after),) = super().outcomes(state, one)
-        text, seen = self._spell(after), self._seen.get(one.key, ())
+        text = self._spell(after)
+        seen = self._seen.get(one.key, ())
         at = bisect_left(seen, text)
         if not text or (at < len(seen) and seen[at].startswith(text)):
             return [(NOTHING, after)]

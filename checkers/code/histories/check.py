@@ -178,7 +178,9 @@ class _LinearizabilityCheck:
     """One check. `found` is true at any time, and improves."""
 
     def __init__(self, found: HistoryResult, model: SequentialModel, budget: HistoryBudget) -> None:
-        self.found, self._model, self._budget = found, model, budget
+        self.found = found
+        self._model = model
+        self._budget = budget
         self._operations: Part = found.history.operations
 
     def run(self, *, independent: bool) -> HistoryResult:
@@ -220,11 +222,13 @@ class _LinearizabilityCheck:
                 raise self.found.history.error_at(at, str(error)) from None
 
     def _admit(self, independent: bool) -> None:
-        model, uncompared = self._model, dict[str, Operation]()
+        model = self._model
+        uncompared = dict[str, Operation]()
         if independent:
             self._take([replace(one) for one in self._budget.each(self._operations)])
             self._each(_unpair)
-        answers, reading = self._client_answers(), self.found.history.reading
+        answers = self._client_answers()
+        reading = self.found.history.reading
 
         def admit_unusual(one: Operation) -> None:
             if answers.is_taken_for_done(one):
@@ -247,7 +251,8 @@ class _LinearizabilityCheck:
 
     def _client_answers(self) -> ClientAnswers:
         """Read 0 and 1 as false and true where they can mean nothing else, and say so."""
-        model, history = self._model, self.found.history
+        model = self._model
+        history = self.found.history
         answers = ClientAnswers(self._operations, model.signatures, history.responses)
         if model.copies:
             answers.allow_old_values(self._operations, model.initial)
@@ -270,9 +275,12 @@ class _LinearizabilityCheck:
     ) -> tuple[Part, NoLinearization] | None:
         """Decide the parts, with more effort in each round. Raises LimitReached."""
         reached = {at: part[0].call for at, part in enumerate(parts) if part}
-        waiting, effort, stopped = list(reached), _FIRST_EFFORT, None
+        waiting = list(reached)
+        effort = _FIRST_EFFORT
+        stopped = None
         while waiting:
-            todo, waiting = waiting, []
+            todo = waiting
+            waiting = []
             for at in todo:
                 try:
                     self._budget.check()
@@ -308,7 +316,8 @@ class _LinearizabilityCheck:
             self._note(verdict=Verdict.HOLDS, right=len(self.found.history.lines))
             return
         self._note(verdict=Verdict.VIOLATED)
-        prefix, part = FailingPrefixSearch(judge, *first), first[0]
+        prefix = FailingPrefixSearch(judge, *first)
+        part = first[0]
         try:
             with self._budget.effort(_PREFIX_EFFORT + 3 * self._budget.steps):
                 while True:
@@ -318,7 +327,8 @@ class _LinearizabilityCheck:
                     parts = [one for one in cut if one]
                     if (first := self._first_refuted(judge, parts)) is None:
                         break
-                    prefix, part = FailingPrefixSearch(judge, *first), first[0]
+                    prefix = FailingPrefixSearch(judge, *first)
+                    part = first[0]
             self._note(right=prefix.right)
         except LimitReached as stop:
             alone = len(parts) == 1 and parts[0] is part
@@ -379,7 +389,8 @@ class _LinearizabilityCheck:
 
     def _doubt_one_caller(self) -> None:
         """A model that is told the caller may judge wrongly if each file has named its own 0."""
-        every, identity = self._operations, self._model.identity
+        every = self._operations
+        identity = self._model.identity
         is_one = self.found.history.files and len({one.process for one in every}) == 1
         if is_one and any(identity(one) != identity(replace(one, process=None)) for one in every):
             self._doubt(OmissionKind.SHARED_PROCESS.of(named(every[0].process)))
@@ -412,7 +423,8 @@ class _LinearizabilityCheck:
         if self._holds_as_listed(judge, parts):
             self._note(verdict=Verdict.HOLDS)
             return
-        judge, first = replace(judge, sequential=True), None
+        judge = replace(judge, sequential=True)
+        first = None
         if len(parts) > 1:
             with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT):
                 first = self._first_refuted(judge, parts)

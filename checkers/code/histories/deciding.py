@@ -40,7 +40,8 @@ class Linearizer:
 
     def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:
         """None if the operations have an order. Raises LimitReached."""
-        model, budget = self.model, self.budget
+        model = self.model
+        budget = self.budget
         if simpler := revealed(model, operations, budget):
             refuted = replace(self, model=simpler).refute(operations)
             return refuted and replace(refuted, is_revealed=True)
@@ -84,13 +85,16 @@ class FailingPrefixSearch:
     def __init__(
         self, judge: Linearizer, operations: Sequence[Operation], refuted: NoLinearization
     ) -> None:
-        self._judge, self._operations, self.refuted = judge, operations, refuted
+        self._judge = judge
+        self._operations = operations
+        self.refuted = refuted
         self._ends = sorted(one.end for one in operations if one.outcome in ("ok", "fail"))
         last = max(one.answered for one in refuted.operations if one.answered != NEVER)
         known = {one.call for one in refuted.operations}
         failed = (one for one in operations if one.outcome == "fail" and one.call not in known)
         last = max(last, max((one.end for one in failed if one.call < last), default=0))
-        self._low, self._high = 0, bisect_left(self._ends, last)
+        self._low = 0
+        self._high = bisect_left(self._ends, last)
 
     @property
     def right(self) -> int:
@@ -104,19 +108,25 @@ class FailingPrefixSearch:
 
     def narrow(self) -> None:
         """Go on until `right` is `wrong`. Raises LimitReached."""
-        guess, step, misses = self._guess(), 1, 0
+        guess = self._guess()
+        step = 1
+        misses = 0
         while self._low < self._high:
             at = max(self._low, min(guess, self._high - 1))
             known = before(self._operations, self._ends[at] + 1, self._judge.budget)
             if refuted := self._judge.refute(known):
-                self._high, self.refuted, misses = at, refuted, misses + 1
+                self._high = at
+                self.refuted = refuted
+                misses = misses + 1
                 guess = self._guess() if misses < 3 else (self._low + at) // 2
             else:
                 self._low = at + 1
-                guess, step = min(at + step, (self._low + self._high) // 2), 2 * step
+                guess = min(at + step, (self._low + self._high) // 2)
+                step = 2 * step
 
     def _guess(self) -> int:
-        search, conflict = self.refuted.search, self.refuted.conflict
+        search = self.refuted.search
+        conflict = self.refuted.conflict
         if search is not None:
             self._low = max(self._low, bisect_left(self._ends, search.reached))
             return bisect_left(self._ends, search.stuck) - (search.stuck > search.reached)

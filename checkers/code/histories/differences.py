@@ -73,7 +73,8 @@ def _elements(value: Any) -> frozenset[Any]:
 
 def _parts(given: Any, right: Any) -> Iterator[Difference]:
     if isinstance(right, frozenset | HashableMap):
-        ours, theirs = _elements(given), _elements(right)
+        ours = _elements(given)
+        theirs = _elements(right)
         for item in sorted(ours ^ theirs, key=shown)[:100]:
             words = f"{'has' if item in ours else 'lacks'} {shown(item)}"
             yield Difference(words, lambda x, item=item: (item in _elements(x)) != (item in ours))  # type: ignore[misc]
@@ -84,7 +85,8 @@ def _parts(given: Any, right: Any) -> Iterator[Difference]:
     given, right = (kind() if one in EMPTY else one for one in (given, right))
     if type(given) is not type(right) or given == right:
         return
-    at, words = _common(given, right), ""
+    at = _common(given, right)
+    words = ""
     if kind is tuple and at == len(given):
         words = f"ends before {shown(right[at])}"
     elif kind is tuple:
@@ -156,9 +158,11 @@ class OperationLabels:
 
 def _excerpt(text: str, spots: Sequence[tuple[int, int]]) -> str:
     """A text without what is far from all spots. Where it can, it cuts between items."""
-    found, end = "", 0
+    found = ""
+    end = 0
     for first, last in spots:
-        start, stop = max(0, first - _AROUND), last + _AROUND
+        start = max(0, first - _AROUND)
+        stop = last + _AROUND
         if (comma := text.rfind(", ", max(0, start - _AROUND), start + 2)) >= 0:
             start = comma
         if (comma := text.find(", ", stop - 2, stop + _AROUND)) >= 0:

@@ -36,7 +36,8 @@ class BadLineError(ValueError):
 
     def __init__(self, line: int, message: str, *, cut: bool = False) -> None:
         super().__init__(message)
-        self.line, self.cut = line, cut
+        self.line = line
+        self.cut = cut
 
 
 def _atom(token: str) -> Any:
@@ -159,9 +160,12 @@ def first_value(text: str) -> Any:
 def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
     """The forms of a file or of lists around them, with their first lines. Raises BadLineError."""
     parser = _EdnParser()
-    stack, text = parser.open, list[str]()  # `text` is a string that goes on in the next line
+    stack = parser.open
+    text = list[str]()  # a string that goes on in the next line
     level = 1  # of the stack between two events
-    begun, latest, number = 0, 0, 0
+    begun = 0
+    latest = 0
+    number = 0
     for number, (line, plain) in enumerate(_with_maps(lines), 1):
         between = len(stack) == level and not text and not stack[-1][2]
         if between and plain is not None:
@@ -172,7 +176,8 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
         if text and not _REST_OF_TEXT.match(line):
             text.append(line)
             continue
-        whole, text = "\n".join([*text, line]), []
+        whole = "\n".join([*text, line])
+        text = []
         for token in (one[0] for one in _TOKEN.finditer(whole)):
             if _is_unfinished(token):
                 text = [token]
@@ -186,7 +191,8 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
                 inside = f", in the event that begins in line {begun}" if begun < number else ""
                 raise BadLineError(number, f"not EDN: {error}{inside}") from None
             if len(stack) < level:
-                level, stack[0][2][:] = 1, ()
+                level = 1
+                stack[0][2][:] = ()
             elif len(stack) == level and (items := stack[-1][2]) and items[-1] is not _DISCARD:
                 yield begun, items.pop()
     if len(stack) > level or text:

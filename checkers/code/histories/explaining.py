@@ -35,7 +35,8 @@ _LISTED = 5
 _LONG = 100
 _SHORT = 44
 """Characters of an operation that a sentence repeats."""
-_CALL, _ANSWERED = attrgetter("call"), attrgetter("answered")
+_CALL = attrgetter("call")
+_ANSWERED = attrgetter("answered")
 
 Some = tuple[Operation, ...]
 
@@ -56,7 +57,8 @@ class RightPrefixOrder:
 
     def __init__(self, judge: Linearizer, refuted: NoLinearization) -> None:
         """Raises LimitReached."""
-        self._model, self._budget = judge.model, judge.budget
+        self._model = judge.model
+        self._budget = judge.budget
         prefix = FailingPrefixSearch(judge, refuted.operations, refuted)
         prefix.narrow()
         self._every = before(refuted.operations, prefix.wrong + 1, judge.budget)
@@ -76,7 +78,8 @@ class RightPrefixOrder:
         return [one for one in self._every if one.call not in earlier]
 
     def _replay(self) -> list[Any]:
-        model, layers = self._model, [dict[Any, Any]({self._model.initial: None})]
+        model = self._model
+        layers = [dict[Any, Any]({self._model.initial: None})]
         for one in self.order:
             layers.append({})
             for state in layers[-2]:
@@ -95,7 +98,9 @@ class RightPrefixOrder:
 
     def causes(self, cut: int) -> Iterator[Cause]:
         """The operations before a place since which the last one is wrong."""
-        model, last, there = self._model, self.last, self.answers(self.states[cut])
+        model = self._model
+        last = self.last
+        there = self.answers(self.states[cut])
 
         def contradicts(part: Difference | None, at: int) -> bool:
             if part:
@@ -127,7 +132,9 @@ class NonLinearizableExplainer:
     ) -> None:
         """With `has_ties`, the positions of one process's operations may overlap."""
         self._exact = replace(judge, own_order=True) if has_ties else judge
-        self._judge, self._refuted, self.everything = judge, refuted, everything
+        self._judge = judge
+        self._refuted = refuted
+        self.everything = everything
         conflict = None if refuted.is_revealed else refuted.conflict
         self._base = self._near = conflict.operations if conflict else refuted.operations
         self._closed = conflict is None or conflict.closed
@@ -196,7 +203,8 @@ class NonLinearizableExplainer:
 
         A counter has no writes, but an operation that tells the count does as well.
         """
-        base, judge = self._base, self._judge
+        base = self._base
+        judge = self._judge
         cells = judge.model.cells(base, judge.budget) if len(base) > _LONG else None
         if cells is None:
             return
@@ -230,7 +238,8 @@ class NonLinearizableExplainer:
         self, core: Some, has_order: Callable[[Some], bool], each: int, *guesses: Some
     ) -> tuple[Some, bool]:
         """Fewer operations without an order, and True if none of them can be spared."""
-        budget, unsure = self._judge.budget, False
+        budget = self._judge.budget
+        unsure = False
 
         def tried(required: Some) -> Some | None:
             nonlocal core, unsure
@@ -242,7 +251,8 @@ class NonLinearizableExplainer:
             except Limit.STEPS.reached():
                 unsure = True
                 return None
-            core, unsure = required, False
+            core = required
+            unsure = False
             return required
 
         # Most often the last few answers suffice, and trying them first saves many searches.
@@ -255,7 +265,8 @@ class NonLinearizableExplainer:
         return core, False
 
     def _shrink(self, each: int) -> None:
-        refuted, guesses = self._refuted, list[Some]()
+        refuted = self._refuted
+        guesses = list[Some]()
         has_order: Callable[[Some], bool] = self._has_order_if_open
         if not refuted.is_revealed:
             has_order = (refuted.search or self._search(self._base, asking=False)).run
@@ -275,7 +286,8 @@ class NonLinearizableExplainer:
 
         In return, the required reads still reveal the order of the appends.
         """
-        kept, model = set(required), self._judge.model
+        kept = set(required)
+        model = self._judge.model
         self._judge.budget.spend(5 * len(self._base))
         return not self._judge.refute(
             [
@@ -298,7 +310,9 @@ class NonLinearizableExplainer:
             answered = tuple(one for one in later if one.answered != NEVER)
             core, minimal = self._shrunk(answered, search.run, each, (prefix.last,))
             if len(core) < len(self.core):
-                self.core, self.minimal, self.earlier = core, minimal, prefix.order[:cut]
+                self.core = core
+                self.minimal = minimal
+                self.earlier = prefix.order[:cut]
                 causes = prefix.causes(cut) if core == (prefix.last,) else ()
                 self.causes = {one.operation: one for one in causes}
 
@@ -319,7 +333,9 @@ class NonLinearizableExplainer:
         return found
 
     def _add_sources(self) -> None:
-        model, last, known = self._judge.model, self.last, {one.call for one in self.core}
+        model = self._judge.model
+        last = self.last
+        known = {one.call for one in self.core}
         given = {one.call for one in self.earlier}
         sources = self._sources(self.core, [x for x in self.everything if x.call not in given])
         is_plain = not any(one.f in ("append", "txn") for one in self.everything)
@@ -356,8 +372,11 @@ class NonLinearizableExplainer:
 
     def _add_alternatives(self) -> None:
         """Find what the last operation could have answered, or in which states it was tried."""
-        model, every, last = self._judge.model, self._refuted.operations, self.last
-        whole, states = False, []
+        model = self._judge.model
+        every = self._refuted.operations
+        last = self.last
+        whole = False
+        states = []
         if not self._prefix and not (self._refuted.is_revealed and len(every) > _LONG):
             search = self._search(self._near, asking=True)
             with Limit.STEPS.suppressed(), self._judge.budget.effort(_EFFORT // 40):
@@ -382,7 +401,8 @@ class NonLinearizableExplainer:
             self.dead_ends = states
 
     def _try(self, answers: Sequence[Any]) -> None:
-        every, last = self._refuted.operations, self.last
+        every = self._refuted.operations
+        last = self.last
         # A failed compare-and-set or acquire is no news, and the state says more.
         told = last.f in SWAPS or isinstance(self._judge.model, LockModel)
         tries = [x for x in dict.fromkeys(answers) if not (x is NOTHING or (told and x is FALSE))]
@@ -403,8 +423,11 @@ class ConflictSentences:
     """The facts that an explainer has found, in words."""
 
     def __init__(self, told: NonLinearizableExplainer, judge: Linearizer, history: History) -> None:
-        self._told, self._model, self._history = told, judge.model, history
-        self._sequential, self._last = judge.sequential, told.last
+        self._told = told
+        self._model = judge.model
+        self._history = history
+        self._sequential = judge.sequential
+        self._last = told.last
         self._listed = told.listed
         self._initial = getattr(judge.model, "each", judge.model).initial
         self._nearest = sorted(told.alternatives, key=lambda x: len(differences(self._last, x)))
@@ -502,7 +525,8 @@ class ConflictSentences:
         return within + self._who(whole)
 
     def _past(self) -> Iterator[str]:
-        told, state = self._told, self._model.describe(self._told.state)
+        told = self._told
+        state = self._model.describe(self._told.state)
         there = "" if "…" in state else f" after which the state is {state}"
         yield f"the earlier operations have an order{there}, and no other order of them helps"
         for cause, words, undone in told.causes.values():
@@ -512,7 +536,8 @@ class ConflictSentences:
                 yield f"in that order, {self._who(undone)} comes before {self._who(cause)}"
 
     def _alternatives(self) -> Iterator[str]:
-        last, who = self._last, self._who(self._last)
+        last = self._last
+        who = self._who(self._last)
         if self._nearest:
             texts = [self.labels.answer(last, one) for one in self._nearest]
             if not has_steps(last) and all(len(one) <= _SHORT // 2 for one in texts):

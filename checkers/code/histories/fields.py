@@ -161,10 +161,8 @@ def _has_suffix(plain: str, stem: str) -> bool:
 
 def _ending(name: str) -> re.Match[str] | None:
     """The ending of a usual name, such as `timens` in `start_time_ns`. Its group 2 is the unit."""
-    plain, word = (
-        re.sub(r"[\W_]", "", name.rpartition(".")[2].lower()),
-        _word(name.rpartition(".")[2]),
-    )
+    plain = re.sub(r"[\W_]", "", name.rpartition(".")[2].lower())
+    word = _word(name.rpartition(".")[2])
     return _SUFFIX.fullmatch(plain[len(word) :]) if plain != word else None
 
 
@@ -194,7 +192,9 @@ class FieldTable:
     """A column for each field of the events. A column leaves the table when it gets a role."""
 
     def __init__(self, fields: Fields | None, reading: HistoryReading, budget: HistoryBudget):
-        self._mapped, self._reading, self._budget = mapped_names(fields), reading, budget
+        self._mapped = mapped_names(fields)
+        self._reading = reading
+        self._budget = budget
         self._columns: dict[str, Column] = {}
         self._words: dict[str, str] = {}
         self._with_value = 0
@@ -311,7 +311,8 @@ class FieldTable:
         Unless the model `has_own_names`, as a spec has, operations get their usual spelling.
         """
         self._find_mapped()
-        process, kinds = self._take("process"), self._kinds()
+        process = self._take("process")
+        kinds = self._kinds()
         is_whole = "invoke" not in kinds and bool(self._names("call") and self._names("return"))
         if not is_whole and None in kinds:
             self._require_types(self._columns.get("type", []))
@@ -331,7 +332,9 @@ class FieldTable:
             kind == "invoke" or kind == "ok" or (is_whole and kind != "fault") for kind in kinds
         ]
         self._read_decimal_values()
-        f, key, value = self._take("f"), self._take("key"), self._take("value")
+        f = self._take("f")
+        key = self._take("key")
+        value = self._take("value")
         if not has_own_names:
             spelled = {x: _SPELLINGS.get(x.lower(), x.lower()) for x in set(f) if type(x) is str}
             f = list(map(spelled.get, f, f))
@@ -426,7 +429,8 @@ class FieldTable:
         has_times = bool(reading.fields.keys() & {"time", "return"})
         read = set(chain.from_iterable(reading.fields.values()))
         for name, column in self._columns.items():
-            values, word = list(compress(column, counts)), self._words[name]
+            values = list(compress(column, counts))
+            word = self._words[name]
             if name in read:
                 continue
             if word in _COUNTING and {int}.issuperset(map(type, values)):
@@ -468,7 +472,8 @@ class FieldTable:
             both = parsed_times(both, [*whole.line] * 2, self._budget, [])
             both = [x and time_of(x) * units[at >= len(ends)] for at, x in enumerate(both)]
         both = parsed_times(both, [*whole.line] * 2, self._budget, self.omissions)
-        calls, ends = both[: len(ends)], both[len(ends) :]
+        calls = both[: len(ends)]
+        ends = both[len(ends) :]
         ranks = [(call, end not in (None, call)) for call, end in zip(calls, ends, strict=True)]
         rows = sorted(range(len(calls)), key=ranks.__getitem__)
         named_rows = (x for x in rows if whole.process[x] is not None)
@@ -478,12 +483,16 @@ class FieldTable:
             raise BadLineError(whole.line[tied], AMBIGUOUS)
         events = []
         for row in self._budget.each(rows):
-            line, kind, f, value = whole.line[row], whole.type[row], whole.f[row], whole.value[row]
+            line = whole.line[row]
+            kind = whole.type[row]
+            f = whole.f[row]
+            value = whole.value[row]
             process = row if whole.process[row] is None else whole.process[row]
             end = calls[row] if ends[row] is None else ends[row]
             if end < calls[row]:
                 raise BadLineError(line, "the return is before the call: if none came, write null")
-            key, node = whole.key[row], whole.node[row]
+            key = whole.key[row]
+            node = whole.node[row]
             if kind != "fault":
                 given = None if answers is whole.value and f in ASKING else value
                 events.append((line, process, "invoke", f, key, given, node, calls[row]))

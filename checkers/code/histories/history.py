@@ -172,7 +172,8 @@ class History:
                 if not table.lines:
                     return
                 if len(table.lines) > 1 and table.lines[0] == table.lines[-1]:
-                    self.unit, table.lines = "event", array("q", range(1, len(table.lines) + 1))
+                    self.unit = "event"
+                    table.lines = array("q", range(1, len(table.lines) + 1))
                 columns = table.events(has_own_names=actions is not None)
                 self.responses = table.responses
                 self.omissions += table.omissions
@@ -207,11 +208,16 @@ class _Pairing:
     def __init__(
         self, history: History, reading: HistoryReading, events: EventColumns, budget: HistoryBudget
     ) -> None:
-        self._history, self._reading, self._events, self._budget = history, reading, events, budget
+        self._history = history
+        self._reading = reading
+        self._events = events
+        self._budget = budget
 
     def run(self, order: str | None) -> None:
         """Raises BadLineError."""
-        events, history, fields = self._events, self._history, self._reading.fields
+        events = self._events
+        history = self._history
+        fields = self._reading.fields
         if "return" in fields and order == "lines":
             raise UsageError(f"{history.name}: whole operations have no order but that of time")
         if order == "time" and not fields.keys() & {"time", "return"}:
@@ -235,7 +241,8 @@ class _Pairing:
             )
             self._move(overlapping(*columns))
         if has_ties and history.files:
-            files, first = (line // NEXT_FILE for line in events.line), dict[Any, int]()
+            files = (line // NEXT_FILE for line in events.line)
+            first = dict[Any, int]()
             history.tied_across_files = {
                 process
                 for process, time, file in zip(events.process, events.time, files, strict=True)
@@ -243,8 +250,11 @@ class _Pairing:
             }
 
     def _by_time(self, order: str | None) -> Sequence[int]:
-        events, history, rows = self._events, self._history, range(len(self._events.line))
-        times, kinds = events.time, events.type
+        events = self._events
+        history = self._history
+        rows = range(len(self._events.line))
+        times = events.time
+        kinds = events.type
         own = [x for x, kind in zip(times, kinds, strict=True) if x is not None and kind != "fault"]
         untimed = [row for row in rows if times[row] is None]
         needed = next((row for row in untimed if kinds[row] in ("invoke", "ok")), None)
@@ -258,7 +268,8 @@ class _Pairing:
         if needed is not None:
             problem = f"no time, but the other events are ordered by theirs; {_BY_LINES}"
             raise BadLineError(events.line[needed], problem)
-        last, now = dict[Any, Any](), min(own, default=0)
+        last = dict[Any, Any]()
+        now = min(own, default=0)
         for row in rows if untimed else ():  # The times of these events change no verdict.
             if times[row] is None:
                 times[row] = now if kinds[row] == "fault" else last.get(events.process[row], now)
@@ -272,7 +283,8 @@ class _Pairing:
 
     def _in_any_files(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
         """Pair the rows. If that fails, each file may have numbered its own processes."""
-        events, files = self._events, self._history.files
+        events = self._events
+        files = self._history.files
         is_named = bool(self._reading.fields.keys() & {"process", "return"})
         if is_named or not files:
             try:
@@ -292,14 +304,16 @@ class _Pairing:
         return self._paired(rows, has_ties=has_ties)
 
     def _paired(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
-        events, history = self._events, self._history
+        events = self._events
+        history = self._history
         if has_ties:
             columns = events.time, events.process, events.type
             rows = list(in_turn(self._budget.each(rows), *columns))
             if (row := ambiguous_row(self._budget.each(rows), *columns)) is not None:
                 raise BadLineError(events.line[row], AMBIGUOUS)
         self._place(events.line if isinstance(rows, range) else map(events.line.__getitem__, rows))
-        history.operations, history.faults = [], []
+        history.operations = []
+        history.faults = []
         waiting: dict[Any, Operation] = {}
         names = {one: self._name(one) for one in dict.fromkeys(events.f)}
         roles = events.process, events.type, events.f, events.key, events.value, events.node
@@ -328,9 +342,12 @@ class _Pairing:
                 problem = self._unpaired(one, process, kind, f, key)
                 raise BadLineError(events.line[rows[at]], problem)
             else:
-                one.end, one.outcome, one.node = at, kind, one.node if node is None else node
+                one.end = at
+                one.outcome = kind
+                one.node = one.node if node is None else node
                 if kind == "ok":
-                    one.answered, one.result = at, value
+                    one.answered = at
+                    one.result = value
         return rows
 
     def _place(self, places: Iterable[int]) -> None:
@@ -347,7 +364,8 @@ class _Pairing:
         return (f or "").removeprefix(":")
 
     def _unpaired(self, one: Operation | None, process: Any, kind: str, f: str, key: Any) -> str:
-        fields, who = self._reading.fields, f"process {named(process)}"
+        fields = self._reading.fields
+        who = f"process {named(process)}"
         earlier = one and f"{one} of {self._history.where(one.call)}"
         if process is None:
             return (

@@ -18,7 +18,9 @@ from typing import Any
 Words = Any  # an array of 64-bit integers
 
 NEVER = 1 << 60
-NONE, MISSING = -(1 << 62), 1 - (1 << 62)  # in place of a state
+# These two stand in place of a state.
+NONE = -(1 << 62)
+MISSING = 1 - (1 << 62)
 JUNK = -1  # a value that no operation observes
 MASK = (1 << 63) - 1
 
@@ -34,7 +36,8 @@ CONTROL = 16
 # MARK is the configuration in which an open one was taken, on the current path.
 # An open one of rank ENDLESS is not used up.
 CALL, ANSWER, KIND, RANK, OPTIONAL, AFTER_CHAIN, AFTER, MARK = range(8)
-OPERATION, ENDLESS = 8, -1
+OPERATION = 8
+ENDLESS = -1
 
 # A kind of operation: a test of the state, then an effect. APPEND adds text[OPERAND:END].
 TEST, EXPECTED, EFFECT, OPERAND, END = range(5)
@@ -65,7 +68,8 @@ def descend(trie: Words, node: int, text: Words, start: int, end: int, grow: int
         if child == 0 and grow != 0:
             child = trie[0]
             trie[0] += 3
-            trie[child], trie[child + 2] = text[at], trie[node + 1]
+            trie[child] = text[at]
+            trie[child + 2] = trie[node + 1]
             trie[node + 1] = child
         node = child if child != 0 else JUNK
     return node
@@ -87,21 +91,25 @@ def bucket_of(c: Words, seen: Words, entry: int) -> int:
 
 def passes(kinds: Words, kind: int, state: int) -> bool:
     """False if the test of a kind rules a state out."""
-    test, same = kinds[kind + TEST], kinds[kind + EXPECTED] == state
+    test = kinds[kind + TEST]
+    same = kinds[kind + EXPECTED] == state
     return not ((test == IS and not same) or (test == IS_NOT and same))
 
 
 def choose(c: Words, ops: Words, kinds: Words, heads: Words, stack: Words, seen: Words) -> int:
     """The chain whose head the top frame tries next; -1 if there is none."""
     frame = c[DEPTH] * FRAME
-    state, front = seen[stack[frame + ENTRY] + STATE], seen[stack[frame + ENTRY] + FRONT]
+    state = seen[stack[frame + ENTRY] + STATE]
+    front = seen[stack[frame + ENTRY] + FRONT]
     while stack[frame + CURSOR] < NEVER:
-        best, least = -1, NEVER
+        best = -1
+        least = NEVER
         for chain in range(c[CLOSED]):
             op = heads[chain]
             ready = ops[op + CALL] < front and stack[frame + CURSOR] < ops[op + RANK] < least
             if ready and (ops[op + OPTIONAL] != 0 or passes(kinds, ops[op + KIND], state)):
-                best, least = chain, ops[op + RANK]
+                best = chain
+                least = ops[op + RANK]
         c[FUEL] -= c[CLOSED] >> 4
         stack[frame + CURSOR] = least
         if best >= 0 and not has_twin(c, ops, heads, heads[best], front):
@@ -138,11 +146,13 @@ def outcome(
     if kinds[kind + TEST] == ASK:
         asked = (kind << 28) + n
         slot = 3 * (mixed(mixed(1, state), asked) & (c[SLOTS] - 1))
-        c[SLOT], c[ASKED] = slot, asked
+        c[SLOT] = slot
+        c[ASKED] = asked
         return cache[slot + 2] if cache[slot] == state and cache[slot + 1] == asked else MISSING
     if n > 1 or not passes(kinds, kind, state):
         return NONE
-    effect, operand = kinds[kind + EFFECT], kinds[kind + OPERAND]
+    effect = kinds[kind + EFFECT]
+    operand = kinds[kind + OPERAND]
     if effect == APPEND:
         return descend(trie, state, text, operand, kinds[kind + END], 0)
     return operand if effect == SET else state + operand if effect == ADD else state
@@ -154,10 +164,12 @@ def describe(c: Words, ops: Words, heads: Words, seen: Words, state: int) -> Non
     All that was answered before the front is done, and a chain has at most one operation that
     spans it. So one bit for each chain tells its head, however long the history is.
     """
-    entry, front = c[TOP], NEVER
+    entry = c[TOP]
+    front = NEVER
     for chain in range(c[CLOSED]):
         front = min(front, ops[heads[chain] + ANSWER])
-    seen[entry + STATE], seen[entry + FRONT] = state, front
+    seen[entry + STATE] = state
+    seen[entry + FRONT] = front
     for at in range(entry + HEADS, entry + c[WIDTH]):
         seen[at] = 0
     for chain in range(c[CLOSED]):
@@ -189,26 +201,35 @@ def enter(
     c: Words, ops: Words, heads: Words, stack: Words, seen: Words, buckets: Words, state: int
 ) -> bool:
     """Take the operation that the top frame has chosen. False if that leads to nothing new."""
-    entry, frame, op, chain = c[TOP], c[DEPTH] * FRAME, 0, -1
+    entry = c[TOP]
+    frame = c[DEPTH] * FRAME
+    op = 0
+    chain = -1
     seen[entry + OPENED] = seen[entry + EARLIER] = 0
     if c[DEPTH] >= 0:
-        chain, parent = stack[frame + CHAIN], stack[frame + ENTRY]
+        chain = stack[frame + CHAIN]
+        parent = stack[frame + ENTRY]
         op = stack[frame + TAKEN] = heads[chain]
         if ops[op + RANK] != ENDLESS:
             heads[chain] += OPERATION
         seen[entry + EARLIER] = parent if seen[parent + OPENED] != 0 else seen[parent + EARLIER]
         if chain >= c[CLOSED] and heads[chain] != op:
-            seen[entry + OPENED], ops[op + MARK] = op, entry
+            seen[entry + OPENED] = op
+            ops[op + MARK] = entry
     describe(c, ops, heads, seen, state)
     bucket = bucket_of(c, seen, entry)
     if is_covered(c, ops, seen, buckets[bucket]):
-        heads[chain], ops[op + MARK] = op, 0
+        heads[chain] = op
+        ops[op + MARK] = 0
         return False
-    seen[entry + NEXT], buckets[bucket] = buckets[bucket], entry
+    seen[entry + NEXT] = buckets[bucket]
+    buckets[bucket] = entry
     c[TOP] = c[LINKED] = entry + c[WIDTH]
     c[DEPTH] += 1
     frame += FRAME
-    stack[frame + ENTRY], stack[frame + CURSOR], stack[frame + CHAIN] = entry, -1, -1
+    stack[frame + ENTRY] = entry
+    stack[frame + CURSOR] = -1
+    stack[frame + CHAIN] = -1
     c[REACHED] = max(c[REACHED], seen[entry + FRONT])
     return True
 
@@ -234,7 +255,8 @@ def advance(
             return PAUSED
         if c[LINKED] < c[TOP]:  # The buckets are new.
             bucket = bucket_of(c, seen, c[LINKED])
-            seen[c[LINKED] + NEXT], buckets[bucket] = buckets[bucket], c[LINKED]
+            seen[c[LINKED] + NEXT] = buckets[bucket]
+            buckets[bucket] = c[LINKED]
             c[LINKED] += c[WIDTH]
             continue
         if c[TOP] + c[WIDTH] > c[SIZE] or c[DEPTH] + 2 > c[FRAMES]:
@@ -243,7 +265,9 @@ def advance(
         if stack[frame + CHAIN] < 0:
             stack[frame + CHAIN] = choose(c, ops, kinds, heads, stack, seen)
             stack[frame + CHOICE] = 0
-        chain, entry, choice = stack[frame + CHAIN], stack[frame + ENTRY], stack[frame + CHOICE]
+        chain = stack[frame + CHAIN]
+        entry = stack[frame + ENTRY]
+        choice = stack[frame + CHOICE]
         if chain < 0:
             if c[DEPTH] == 0:
                 return EXHAUSTED
@@ -251,8 +275,10 @@ def advance(
             op = heads[stack[frame - FRAME + CHAIN]] = stack[frame - FRAME + TAKEN]
             ops[op + MARK] = 0
             continue
-        op, state = heads[chain], seen[entry + STATE]
-        kind, target = ops[op + KIND], state
+        op = heads[chain]
+        state = seen[entry + STATE]
+        kind = ops[op + KIND]
+        target = state
         reads = kinds[kind + EFFECT] == KEEP
         due = reads or c[SEQUENTIAL] != 0 or ops[op + ANSWER] == seen[entry + FRONT]
         if choice > 0 or ops[op + OPTIONAL] == 0 or not due:

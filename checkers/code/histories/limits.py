@@ -28,12 +28,15 @@ class HistoryBudget:
         self, seconds: float | None = None, memory: int | None = None, *, in_all: bool = False
     ) -> None:
         """With `in_all`, the memory is that of the whole process."""
-        free, used = free_memory(), resident_memory()
+        free = free_memory()
+        used = resident_memory()
         if memory is None:
-            memory, in_all = min(free // 2, USUAL_MEMORY), False
+            memory = min(free // 2, USUAL_MEMORY)
+            in_all = False
         self._base = 0 if in_all else used
         self._ceiling = min(self._base + memory, used + free * 9 // 10)
-        self._deadline, self._next_check = Deadline(seconds), Deadline(0)
+        self._deadline = Deadline(seconds)
+        self._next_check = Deadline(0)
         self.steps = 0
         """The work of all searches so far. Unlike time, it is the same in every run."""
         self.most_steps = math.inf
@@ -78,7 +81,8 @@ class HistoryBudget:
     @contextmanager
     def effort(self, steps: float) -> Iterator[None]:
         """Within it, searches reach their limit after so many further steps."""
-        before, self.most_steps = self.most_steps, min(self.most_steps, self.steps + steps)
+        before = self.most_steps
+        self.most_steps = min(self.most_steps, self.steps + steps)
         try:
             yield
         finally:

@@ -166,7 +166,8 @@ class RegisterModel(SequentialModel):
     """Answers that also stand for null."""
 
     def __init__(self, name: str, signatures: Mapping[str, Signature]) -> None:
-        self.name, self.signatures = name, signatures
+        self.name = name
+        self.signatures = signatures
 
     def starting(self, value: Any) -> SequentialModel:
         """The model with another initial value."""
@@ -287,7 +288,8 @@ class KeyValueModel(RegisterModel):
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """Cells, unless they would confuse null with an empty value, or append to lists."""
         found = self.plain_cells(operations, budget)
-        kinds, appends = {type(self.initial)}, False
+        kinds = {type(self.initial)}
+        appends = False
         for at, (test, expected, effect, value) in enumerate(budget.each(found)):
             if value in self._unwritten or (effect == APPEND and value is None):
                 return None
@@ -330,7 +332,9 @@ class MultiKeyModel(SequentialModel):
     """A state is the set of keys, with their states, that are not as they were at the start."""
 
     def __init__(self, each: SequentialModel) -> None:
-        self.each, self.name, self.initial = each, each.name, frozenset()
+        self.each = each
+        self.name = each.name
+        self.initial = frozenset()
 
     @property
     def failure(self) -> str:  # type: ignore[override]
@@ -339,7 +343,8 @@ class MultiKeyModel(SequentialModel):
 
     def outcomes(self, state: Any, one: Operation) -> Iterator[Outcome]:
         """Those of the key, or of each step of a transaction in turn."""
-        each, states = self.each, dict(state)
+        each = self.each
+        states = dict(state)
         if one.f == "txn" and isinstance(each, KeyValueModel):
             results = []
             for step in steps(one):
@@ -387,7 +392,9 @@ class MultiKeyModel(SequentialModel):
 class SetModel(SequentialModel):
     """A set. An add or remove that is answered `true` or `false` says if it has changed the set."""
 
-    name, initial, cell_initial = "set", frozenset[Any](), FALSE
+    name = "set"
+    initial = frozenset[Any]()
+    cell_initial = FALSE
     signatures: Mapping[str, Signature] = {
         "add": Signature(ANY_VALUE, DONE_OR_FALSE),
         "remove": Signature(ANY_VALUE, DONE_OR_FALSE),
@@ -455,7 +462,9 @@ class SetModel(SequentialModel):
 class QueueModel(SequentialModel):
     """First in, first out. A dequeue answers null if the queue is empty."""
 
-    name, initial, copies = "queue", (), True
+    name = "queue"
+    initial = ()
+    copies = True
     signatures: Mapping[str, Signature] = {
         "enqueue": Signature(ITEM, DONE),
         "dequeue": Signature(NO_VALUE, ANY_VALUE),
@@ -596,7 +605,8 @@ def _are_steps(value: Any) -> bool:
 
 
 _STEPS = "a list of [read, write or append, key, value]"
-_READ, _WRITE = Signature(NO_VALUE, ANY_VALUE), Signature(ANY_VALUE, DONE)
+_READ = Signature(NO_VALUE, ANY_VALUE)
+_WRITE = Signature(ANY_VALUE, DONE)
 _PLAIN = {"read": _READ, "write": _WRITE, "get": _READ, "put": _WRITE}
 _SWAPPING = dict.fromkeys(SWAPS, Signature(PAIR, SUCCESS))
 _KEYED = {

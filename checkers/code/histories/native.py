@@ -51,7 +51,8 @@ def load() -> LinearizabilityKernel:
         except (OSError, zlib.error, RuntimeError):  # An older LLVM cannot read it.
             module = llvm.parse_bitcode(_bitcode())
         machine = target_machine(FAST)
-        module.triple, module.data_layout = machine.triple, str(machine.target_data)
+        module.triple = machine.triple
+        module.data_layout = str(machine.target_data)
         code = bytes(machine.emit_object(module))
         write(path, hashlib.sha256(code).digest() + code)
     made = linked(code, [f"histories_{name}" for name in _SIGNATURES], "histories")

@@ -38,11 +38,13 @@ class _PendingQueueOps(NamedTuple):
         return self.ready[0].answered if self.ready else NEVER
 
     def without(self, taken: Operation | None, every: Sequence[Operation]) -> _PendingQueueOps:
-        ready, later = [one for one in self.ready if one is not taken], self.later
+        ready = [one for one in self.ready if one is not taken]
+        later = self.later
         front = ready[0].answered if ready else NEVER
         while later < len(every) and every[later].call < front:
             ready.append(every[later])
-            front, later = min(front, every[later].answered), later + 1
+            front = min(front, every[later].answered)
+            later = later + 1
         return _PendingQueueOps(tuple(sorted(ready, key=_URGENCY)), later)
 
 
@@ -59,7 +61,9 @@ def order(operations: Sequence[Operation], budget: HistoryBudget) -> list[Operat
     left = {one for one in operations if one.f == "enqueue" and one.answered != NEVER} - {*puts}
     puts += sorted(left, key=_URGENCY)
     fronts = [*accumulate((one.answered for one in reversed(puts)), min, initial=NEVER)][::-1]
-    found, done, needed = [], 0, 0
+    found = []
+    done = 0
+    needed = 0
     for put, take in pairs:
         needed += put is not None
         while done < needed or fronts[done] < take.call:
@@ -73,7 +77,10 @@ def _pairs(operations: Sequence[Operation], budget: HistoryBudget) -> list[Pair]
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]
     first = _PendingQueueOps().without(None, puts), _PendingQueueOps().without(None, takes), -1
-    todo, seen, reached, path = [(first, 0, list[Pair]())], {first}, 0, list[Pair]()
+    todo = [(first, 0, list[Pair]())]
+    seen = {first}
+    reached = 0
+    path = list[Pair]()
     try:
         while todo:
             (coming, going, latest), depth, pair = todo.pop()

@@ -69,7 +69,8 @@ def read_history(
     names = ["stdin" if one == "-" else fspath(one) for one in files]
     history.name = " + ".join(names) if len(names) < 4 else f"{names[0]} + {len(names) - 1} more"
     if len(names) > 1:
-        history.files, order = names, order or "time"
+        history.files = names
+        order = order or "time"
     forms: dict[str, None] = {}
     reading = history.reading = HistoryReading()
     mapped = set(chain.from_iterable(mapped_names(fields).values()))
@@ -117,13 +118,15 @@ class _LineReader:
     """The lines of a stream, in blocks."""
 
     def __init__(self, file: TextIO, budget: HistoryBudget) -> None:
-        self._file, self._budget = file, budget
+        self._file = file
+        self._budget = budget
         self.unended = 0
         """The number of the last line, once it is read, if it has no end."""
 
     def blocks(self) -> Iterator[list[str]]:
         """The lines, without their ends. Raises BadLineError."""
-        rest, done = list[str](), 0
+        rest = list[str]()
+        done = 0
         while block := self._file.read(_BLOCK):
             self._budget.check(2 * _BLOCK * len(rest))
             found = _NO_TEXT.search(block) if "\0" in block or not block.isascii() else None
@@ -132,7 +135,8 @@ class _LineReader:
                 raise BadLineError(line, f"not a text in UTF-8 (allowed: {_FORMS})")
             lines = block.split("\n")
             if len(lines) > 1:
-                lines[0], rest = "".join([*rest, lines[0]]), []
+                lines[0] = "".join([*rest, lines[0]])
+                rest = []
             rest.append(lines.pop())
             if len(rest) * _BLOCK > _LONGEST:
                 raise BadLineError(done + 1, f"longer than {_LONGEST // 10**6} MB")
@@ -159,7 +163,9 @@ def _events(
     lines: _LineReader, reading: HistoryReading, mapped: Collection[str]
 ) -> tuple[str, Iterator[Event]]:
     """The name of a file's form, and its events."""
-    blocks, first, start = lines.blocks(), [], ""
+    blocks = lines.blocks()
+    first = []
+    start = ""
     for block in blocks:
         first += block
         text = "\n".join(first)
@@ -194,12 +200,17 @@ def _events(
 
 def _json_document(text: str) -> Iterator[Event]:
     """The objects in a list, or one after the other, however they are spread over lines."""
-    decode, line, counted, at = json.JSONDecoder(parse_float=float_of).raw_decode, 1, 0, 0
+    decode = json.JSONDecoder(parse_float=float_of).raw_decode
+    line = 1
+    counted = 0
+    at = 0
     is_open = False
     while (at := cast(re.Match[str], _BLANK.match(text, at)).end()) < len(text):
-        line, counted = line + text.count("\n", counted, at), at
+        line = line + text.count("\n", counted, at)
+        counted = at
         if text[at] == "[]"[is_open]:
-            is_open, at = not is_open, at + 1
+            is_open = not is_open
+            at = at + 1
             continue
         try:
             event, at = decode(text, at)
@@ -283,10 +294,12 @@ def _csv(lines: Iterable[str], above: int, delimiter: str, source: _LineReader) 
     csv.field_size_limit(max(csv.field_size_limit(), _LONGEST))
     ended = (line + "\n" for line in lines)
     rows = csv.reader(ended, delimiter=delimiter, skipinitialspace=True, strict=True)
-    header, line = list[str](), above
+    header = list[str]()
+    line = above
     try:
         for row in rows:
-            begun, line = line + 1, above + rows.line_num
+            begun = line + 1
+            line = above + rows.line_num
             cells = [one.strip() for one in row]
             if not any(cells) or cells == header:  # Files that are joined repeat their header.
                 continue
@@ -356,7 +369,8 @@ def _logged(lines: Iterable[str], source: _LineReader) -> Iterator[Event]:
     known: dict[str, Any] = {}
     seen = False
     for number, line in enumerate(lines, 1):
-        found, last = _LOGGED.search(line), number == source.unended
+        found = _LOGGED.search(line)
+        last = number == source.unended
         if found is None:
             if (last and seen) or _LIKE_LOGGED.search(line):
                 raise BadLineError(number, _LOG_FORM, cut=last)

@@ -49,7 +49,8 @@ class Recorder:
 
     def __init__(self, *, fails: Errors = ()) -> None:
         # The garbage collector may end an abandoned call while the lock is held.
-        self.fails, self._lock = fails, threading.RLock()
+        self.fails = fails
+        self._lock = threading.RLock()
         self._events: list[dict[str, Any]] = []
         self._idle: WeakKeyDictionary[Any, int] = WeakKeyDictionary()
         self._processes = 0
@@ -80,7 +81,8 @@ class Recorder:
         self, f: str, value: Any = None, *, key: Any = None, node: Any = None
     ) -> Iterator[PendingCall]:
         """Record the operation that the block carries out. The block may `await`."""
-        owner, made = _owner(), PendingCall(node=node)
+        owner = _owner()
+        made = PendingCall(node=node)
         with self._lock:
             process = self._idle.pop(owner, self._processes)
             self._processes += process == self._processes

@@ -110,9 +110,11 @@ class HistoryResult:
 
     def _shared_processes(self) -> Iterator[Omission]:
         """A doubt if only the name of their process orders two files' operations in a conflict."""
-        last, file_of = dict[Any, Operation](), self.history.file_of
+        last = dict[Any, Operation]()
+        file_of = self.history.file_of
         for one in self.conflict:
-            other, last[one.process] = last.get(one.process, one), one
+            other = last.get(one.process, one)
+            last[one.process] = one
             is_bound = self._rests_on_processes or one.process in self.history.tied_across_files
             if is_bound and file_of(other.call) != file_of(one.call):
                 yield OmissionKind.SHARED_PROCESS.of(named(one.process))
@@ -141,7 +143,8 @@ class HistoryResult:
         if self.right is not None and self.right < len(self.history.lines):
             answers = sum(one.answered < self.right for one in self.history.operations)
             first = f"the {counted(self.right, 'event')} before {self.history.where(self.right)}"
-            longest, known = "the longest linearizable prefix is", "known to be linearizable:"
+            longest = "the longest linearizable prefix is"
+            known = "known to be linearizable:"
             prefix = longest if self.right == self.wrong else known
             yield f"{prefix} {first}, with {counted(answers, 'answered operation')}"
 
@@ -171,10 +174,12 @@ class HistoryResult:
         places |= {at for at, _ in faults}
         step = max(1, min(5, width // 3 // len(places)))
         column = {at: step * number for number, at in enumerate(sorted(places))}
-        size, place = step * len(column), self.history.where
+        size = step * len(column)
+        place = self.history.where
         rows = [(at, "nemesis", " " * column[at] + "↯", place(at), x) for at, x in faults]
         for one, end in ends.items():
-            start, where = column[one.call], place(one.call)
+            start = column[one.call]
+            where = place(one.call)
             bar = "├" + "┄" * (size - start)
             if end != NEVER:
                 bar = "├" + "─" * (column[end] - start - 1) + "┤"

@@ -52,13 +52,19 @@ class LinearizationSearch:
         """With `own_order`, the order keeps that of each process as well as that of time."""
         from .native import load  # LLVM takes a tenth of a second to load
 
-        self._model, self._budget = model, budget
-        self._sequential, self._timed = sequential or own_order, not sequential
-        self._kernel, self._trie, self._text = load(), array("q", [3, 0, 0]), b""
-        self._states, self._numbers = [model.initial], {model.initial: 0}
+        self._model = model
+        self._budget = budget
+        self._sequential = sequential or own_order
+        self._timed = not sequential
+        self._kernel = load()
+        self._trie = array("q", [3, 0, 0])
+        self._text = b""
+        self._states = [model.initial]
+        self._numbers = {model.initial: 0}
         self._asked: list[Operation] = []
         self._targets: dict[tuple[int, int], list[int]] = {}
-        self._initial, self._path = 0, array("q")
+        self._initial = 0
+        self._path = array("q")
         self.reached = 0
         """The events before this position have an order."""
         self.stuck = 0
@@ -82,7 +88,8 @@ class LinearizationSearch:
 
     def _by_cells(self, cells: Sequence[Cell]) -> list[Kind]:
         """Number the values. Those that nobody observes are all alike."""
-        initial, distinct = self._model.cell_initial, dict.fromkeys(cells)
+        initial = self._model.cell_initial
+        distinct = dict.fromkeys(cells)
         effects = {cell[2] for cell in distinct}
         observed = dict.fromkeys(cell[1] for cell in distinct if cell[0] != k.ANY)
         written = [initial, *(cell[3] for cell in distinct if cell[2] == k.SET)]
@@ -112,7 +119,9 @@ class LinearizationSearch:
 
     def _nodes(self, texts: Sequence[Any], *, grow: bool) -> dict[Any, int]:
         """The state for each text. Texts that begin no observed one are all alike."""
-        trie, descend, found = self._trie, self._kernel.descend, {}
+        trie = self._trie
+        descend = self._kernel.descend
+        found = {}
         for text in self._budget.each(texts):
             data = text.encode("utf-8", "surrogatepass") if text else b""
             if grow and trie[0] + 3 * len(data) > len(trie):
@@ -147,14 +156,18 @@ class LinearizationSearch:
         self, operations: Sequence[Operation], kinds: Sequence[Kind], offsets: dict[Kind, int]
     ) -> None:
         closed, opened, after = self._chains(operations, kinds)
-        self._closed, self._heads, self._ops = len(closed), array("q"), array("q", _END)
+        self._closed = len(closed)
+        self._heads = array("q")
+        self._ops = array("q", _END)
         self._rows: dict[Operation, int] = {}
         chain_of = {operations[chain[0]].process: at for at, chain in enumerate(closed)}
-        ops, timed = self._ops, self._timed
+        ops = self._ops
+        timed = self._timed
         for chain in (*closed, *opened):
             self._heads.append(len(ops))
             for at in self._budget.each(chain):
-                one, kind = operations[at], kinds[at]
+                one = operations[at]
+                kind = kinds[at]
                 self._rows[one] = len(ops)
                 rank = one.answered + (0 if kind[2] == k.KEEP else NEVER >> 1)
                 call = one.call if timed else -1
@@ -186,7 +199,8 @@ class LinearizationSearch:
     def _run(self, required: Sequence[Operation] | None, endless: Sequence[int]) -> bool:
         self._budget.check(12 * len(self._ops))
         self._budget.spend(len(self._rows))
-        ops, heads = self._ops[:], self._heads[:]
+        ops = self._ops[:]
+        heads = self._heads[:]
         for row in endless:
             ops[row + k.RANK] = k.ENDLESS
         if required is not None:
@@ -196,8 +210,11 @@ class LinearizationSearch:
                 ops[self._rows[one] + k.OPTIONAL] = 0
         c = _zeros(k.CONTROL)
         width = k.HEADS + -(-self._closed // (2 if self._sequential else 63))
-        c[k.DEPTH], c[k.CLOSED], c[k.CHAINS] = -1, self._closed, len(heads)
-        c[k.SEQUENTIAL], c[k.INITIAL] = self._sequential, self._initial
+        c[k.DEPTH] = -1
+        c[k.CLOSED] = self._closed
+        c[k.CHAINS] = len(heads)
+        c[k.SEQUENTIAL] = self._sequential
+        c[k.INITIAL] = self._initial
         c[k.WIDTH] = c[k.TOP] = c[k.LINKED] = width
         c[k.SLOTS] = len(self._cache) // 3
         try:
@@ -212,8 +229,11 @@ class LinearizationSearch:
             raise
 
     def _searched(self, c: array[int], ops: array[int], heads: array[int]) -> bool:
-        budget, advance = self._budget, self._kernel.advance
-        stack, seen, buckets = _zeros(k.FRAME * (len(self._rows) + 2)), array("q"), array("q")
+        budget = self._budget
+        advance = self._kernel.advance
+        stack = _zeros(k.FRAME * (len(self._rows) + 2))
+        seen = array("q")
+        buckets = array("q")
         status = k.FULL
         while status not in (k.FOUND, k.EXHAUSTED):
             if status == k.FULL:
@@ -226,7 +246,8 @@ class LinearizationSearch:
                     size = 1 << (len(seen) // c[k.WIDTH]).bit_length() + (len(seen) < 1 << 22)
                     self._extend(buckets, size)
                     c[k.LINKED] = c[k.WIDTH]
-                c[k.SIZE], c[k.BUCKETS] = len(seen), len(buckets)
+                c[k.SIZE] = len(seen)
+                c[k.BUCKETS] = len(buckets)
                 c[k.FRAMES] = len(stack) // k.FRAME
                 arrays = c, ops, self._kinds, heads, stack, seen, buckets, self._cache, self._trie
                 addresses = [*map(_address, arrays), self._text]
@@ -250,7 +271,8 @@ class LinearizationSearch:
         kind, choice = divmod(c[k.ASKED], 1 << 28)
         targets = self._targets.get((state, kind))
         if targets is None:
-            one, model = self._asked[self._kinds[kind + k.EXPECTED]], self._model
+            one = self._asked[self._kinds[kind + k.EXPECTED]]
+            model = self._model
             targets = []
             for result, after in model.outcomes(self._states[state], one):
                 if one.answered == NEVER or model.fits(one, result):
@@ -258,13 +280,16 @@ class LinearizationSearch:
                     if targets[-1] == len(self._states):
                         self._states.append(after)
             self._targets[state, kind] = targets
-        slot, cache = c[k.SLOT], self._cache
-        cache[slot], cache[slot + 1] = state, c[k.ASKED]
+        slot = c[k.SLOT]
+        cache = self._cache
+        cache[slot] = state
+        cache[slot + 1] = c[k.ASKED]
         cache[slot + 2] = targets[choice - 1] if choice <= len(targets) else k.NONE
 
     def begin_in(self, state: Any) -> None:
         """Take another initial state, before the first run of a search without cells."""
-        self._states, self._numbers = [state], {state: 0}
+        self._states = [state]
+        self._numbers = {state: 0}
 
     def order(self) -> list[Operation]:
         """The order that the last run has found."""

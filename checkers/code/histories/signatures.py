@@ -122,7 +122,8 @@ class ClientAnswers:
     ) -> None:
         """`responses` names the operations of which a recorder has kept a response."""
         self._answers = {f: x for f, (_, x) in signatures.items() if x.has_bits or x.means_done}
-        self._responses, self._zeros = responses, set[Any]()
+        self._responses = responses
+        self._zeros = set[Any]()
         numbers: dict[str, set[Any]] = {}
         self.unusual = {one.f for one in operations if self._is_unusual(one)}
         """The operations that have an answer which their signature does not list."""

@@ -104,8 +104,12 @@ class SpecModel(SequentialModel):
 
     def running(self, budget: HistoryBudget) -> AbstractContextManager[object]:
         """Forget the last history. Within the context, the spec prints nothing."""
-        self._budget, self.failure = budget, ""
-        self._nodes, self._calls, self._closures, self._known = {}, {}, {}, {}
+        self._budget = budget
+        self.failure = ""
+        self._nodes = {}
+        self._calls = {}
+        self._closures = {}
+        self._known = {}
         return self._machine.entered()
 
     @contextmanager
@@ -134,7 +138,8 @@ class SpecModel(SequentialModel):
             problem = f"the answer is {shown(one.result)}, but {self.name}.{name} returns nothing"
             raise BadOperation(f"{problem}: let it return what clients see", answer=True)
         if self.identity(one) not in self._calls:
-            rule, given = self._rules[name], self._arguments(self._rules[name], one)
+            rule = self._rules[name]
+            given = self._arguments(self._rules[name], one)
             values = []
             for parameter, kind in rule.parameters.items():
                 values.append(self._converted(given[parameter], kind))
@@ -179,7 +184,8 @@ class SpecModel(SequentialModel):
         found = {self._caller(one) or "": one.process}
         if one.key is not None and self._keyed:
             found["key"] = one.key
-        names, value = [name for name in rule.parameters if name not in found], one.value
+        names = [name for name in rule.parameters if name not in found]
+        value = one.value
         written = signature_of(rule.function).parameters
         if isinstance(value, HashableMap) and {name for name, _ in value.pairs} == {*names}:
             return found | dict(value.pairs)
@@ -271,10 +277,12 @@ class SpecModel(SequentialModel):
 
     def _taken(self, rule: ActionRule, state: Snapshot, binding: Any) -> list[Outcome]:
         self._budget.spend(_COST)
-        machine, ends = self._machine, list[tuple[Any, MachineStep]]()
+        machine = self._machine
+        ends = list[tuple[Any, MachineStep]]()
         machine.on_end = lambda step: ends.append((self._returned, step))
         trials = machine.objects.trials
-        sampled, trials.sampled = trials.sampled, False
+        sampled = trials.sampled
+        trials.sampled = False
         try:
             with machine.unbounded():
                 fine = [self._is_state(step.target) for step in machine.taken(rule, state, binding)]
@@ -282,7 +290,8 @@ class SpecModel(SequentialModel):
                 problem = f"the result of {self.name}.{rule.name} depends on the order of a set"
                 self.failure = self.failure or f"{problem}: return a set, or `sorted(...)`"
         finally:
-            machine.on_end, trials.sampled = None, sampled or trials.sampled
+            machine.on_end = None
+            trials.sampled = sampled or trials.sampled
         silent = rule.name in self._silent
         return [
             (NOTHING if silent else result, step.target)
@@ -298,7 +307,8 @@ class SpecModel(SequentialModel):
     def _closure(self, state: Any) -> list[Snapshot]:
         """A state, and all that unlogged steps lead to."""
         if state not in self._closures:
-            machine, rules = self._machine, [self._rules[name] for name in self.unlogged]
+            machine = self._machine
+            rules = [self._rules[name] for name in self.unlogged]
             first = machine.initial_states() if state == _START else [state]
             found: list[Any] = list(filter(self._is_state, first))
             seen = set(found)

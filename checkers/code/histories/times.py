@@ -105,14 +105,17 @@ def ambiguous_row(
     """A row that neither its time nor its line puts in order among those of its process."""
     last: dict[Any, int] = {}
     alike: dict[tuple[Any, bool], Any] = {}
-    tied, shuffled = dict[Any, int](), set[Any]()
+    tied = dict[Any, int]()
+    shuffled = set[Any]()
     for row in rows:
-        process, same = processes[row], (processes[row], kinds[row] == "invoke")
+        process = processes[row]
+        same = (processes[row], kinds[row] == "invoke")
         if last.get(process, row) > row:
             shuffled.add(process)
         if kinds[row] != "fault" and times[row] is not None and alike.get(same) == times[row]:
             tied.setdefault(process, row)
-        last[process], alike[same] = row, times[row]
+        last[process] = row
+        alike[same] = times[row]
     return next((row for process, row in tied.items() if process in shuffled), None)
 
 
@@ -137,7 +140,8 @@ def overlapping(times: Sequence[Any], processes: Sequence[Any], kinds: Sequence[
 
 
 def _calls_first(moment: list[int], processes: Sequence[Any], kinds: Sequence[str]) -> list[int]:
-    answered, going_on = set[Any](), list[Any]()
+    answered = set[Any]()
+    going_on = list[Any]()
     is_late = False
     for at in moment:
         if kinds[at] == "ok":

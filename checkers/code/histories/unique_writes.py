@@ -20,7 +20,8 @@ from .values import shown
 Cell = tuple[int, Any, int, Any]
 """An operation on one value: a test with the value that it expects, an effect with its operand."""
 
-_CALL, _ANSWERED = attrgetter("call"), attrgetter("answered")
+_CALL = attrgetter("call")
+_ANSWERED = attrgetter("answered")
 
 
 class ConflictingOps(NamedTuple):
@@ -67,7 +68,9 @@ def register(
     operation that is answered before one of the other is called.
     """
     found = _UniqueWriteChecker(initial, budget)
-    writer, first, last = found.writer, found.first, found.last
+    writer = found.writer
+    first = found.first
+    last = found.last
     for one, (test, expected, effect, value) in zip(budget.each(operations), cells, strict=True):
         if test == IS_NOT or effect == APPEND:
             return None
@@ -108,7 +111,8 @@ class _UniqueWriteChecker:
         for one, (_, value) in self._budget.each([*self.swaps.items()]):
             proof = one if one.answered != NEVER else self.first.get(value)
             while proof is not None and one in self.swaps and one not in self._proof:
-                self._proof[one], old = proof, self.swaps[one][0]
+                self._proof[one] = proof
+                old = self.swaps[one][0]
                 if self._next.setdefault(old, one) is not one:
                     return one, self._next[old]
                 one = self.writer.get(old, one)
@@ -116,7 +120,9 @@ class _UniqueWriteChecker:
 
     def blocks(self) -> Sequence[Operation]:
         """Check each block, and then the pairs of blocks."""
-        zones, first, last = [], self.first, self.last
+        zones = []
+        first = self.first
+        last = self.last
         for value in self._budget.each([*self.writer]):
             early = late = self.writer[value]
             if early in self.swaps:
@@ -131,7 +137,8 @@ class _UniqueWriteChecker:
                     break
                 if swap.answered < late.call:
                     return swap, late
-                early, late = min(early, swap, key=_ANSWERED), max(late, swap, key=_CALL)
+                early = min(early, swap, key=_ANSWERED)
+                late = max(late, swap, key=_CALL)
                 value = self.swaps[swap][1]
             zones.append((early, late))
         if self._next:  # No write leads to these.
@@ -167,7 +174,8 @@ def queue(operations: Sequence[Operation], budget: HistoryBudget) -> Conflicting
     """
     put: dict[Any, Operation] = {}
     taken: dict[Any, Operation] = {}
-    empty, opened = list[Operation](), list[Operation]()
+    empty = list[Operation]()
+    opened = list[Operation]()
     twice: Sequence[Operation] = ()
     for one in budget.each(operations):
         if one.f == "enqueue":
@@ -228,7 +236,8 @@ def growing_set(operations: Sequence[Operation], budget: HistoryBudget) -> Confl
             return None
     # Each operation with its group, and for an add the read that shows it first.
     groups: list[tuple[Operation, int, Operation | None]] = []
-    known, earlier = frozenset[Any](), None
+    known = frozenset[Any]()
+    earlier = None
     for size, one in sorted(reads, key=itemgetter(0)):
         budget.check()
         elements = frozenset(one.result or ())
@@ -241,9 +250,11 @@ def growing_set(operations: Sequence[Operation], budget: HistoryBudget) -> Confl
             return _conflict(earlier, one, reason=reason, closed=False)
         groups += [(added[x], 2 * size, one) for x in new]
         groups.append((one, 2 * size + 1, None))
-        known, earlier = elements, one
+        known = elements
+        earlier = one
     groups += [(one, NEVER, None) for x, one in added.items() if x not in known]
-    late, proof = None, None
+    late = None
+    proof = None
     for _, members in groupby(budget.each(groups), itemgetter(1)):
         group = list(members)
         one = min((member[0] for member in group), key=_ANSWERED)

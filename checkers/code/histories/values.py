@@ -24,7 +24,8 @@ class StrictEqualityValue(Enum):
     NAN = "NaN"
 
 
-TRUE, FALSE = StrictEqualityValue.TRUE, StrictEqualityValue.FALSE
+TRUE = StrictEqualityValue.TRUE
+FALSE = StrictEqualityValue.FALSE
 
 
 @dataclasses.dataclass(frozen=True)

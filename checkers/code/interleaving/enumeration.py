@@ -75,7 +75,8 @@ class ThreadEnumeration:
 
     def runs(self, attempt: Attempt) -> Iterator[ScheduledRun]:
         """Yield each run. They end early at one that ends badly, or does not repeat its way."""
-        numbers, is_cut = count(), False
+        numbers = count()
+        is_cut = False
         # Each with its preemptions, and the place and the way of its last decision.
         todo = [(0, next(numbers), tuple[ScheduleDecision, ...](), -1, 0)]
         while todo:
@@ -93,5 +94,6 @@ class ThreadEnumeration:
                     more = (*decisions, ScheduleDecision(one.key, SWITCH, target=other))
                     heapq.heappush(todo, (cost, next(numbers), more, at, one.way))
             if not todo or todo[0][0] > used:
-                sampled, is_all = tuple(sorted(self._sampled)), not (todo or is_cut)
+                sampled = tuple(sorted(self._sampled))
+                is_all = not (todo or is_cut)
                 self.coverage = ThreadCoverage(used, is_all, self.plain.lines, sampled)

@@ -40,7 +40,8 @@ def _smaller(decisions: tuple[ScheduleDecision, ...]) -> Iterator[tuple[Schedule
     """One delay in place of two, which often only add up; then each delay made simpler."""
     delays = [one for one in decisions if one.kind in (LATE, STALL)]
     for kept, dropped in permutations(delays if len(delays) <= _MERGED else (), 2):
-        seconds, turns = round(kept.seconds + dropped.seconds, 6), kept.turns + dropped.turns
+        seconds = round(kept.seconds + dropped.seconds, 6)
+        turns = kept.turns + dropped.turns
         longer = next((one for one in _ROUND if one > 1.5 * seconds), seconds)
         for merged in (replace(kept, seconds=time, turns=turns) for time in (seconds, longer)):
             yield tuple(merged if one is kept else one for one in decisions if one is not dropped)

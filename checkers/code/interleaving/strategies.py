@@ -57,7 +57,8 @@ class RandomDelayChooser(DelayChooser):
     def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule)
         self.chance = chance = Random(f"delays {schedule.seed}")
-        self.shape, self.left = shape, budget
+        self.shape = shape
+        self.left = budget
         scales = [0.005, 0.05, 0.2, 1, 1, *(4 * one for one in shape.durations[:8]), budget]
         self.scale = min(chance.choice(scales), budget)
         """The longest single delay in this run."""
@@ -71,7 +72,8 @@ class RandomDelayChooser(DelayChooser):
         self.free = 6 * (shape.events + shape.timers) + 10
         """The decisions that are left. A run must be left alone at last, so that it can end."""
         self._overtaken: dict[str, int] = {}
-        self.of_point, self._preemptions = 0.0, 3 * shape.points
+        self.of_point = 0.0
+        self._preemptions = 3 * shape.points
         if shape.points:
             self._at_points = Random(f"points {schedule.seed}")
             few = self._at_points.choice((1, 2, 3, 5)) / (shape.points + 1)
@@ -83,7 +85,8 @@ class RandomDelayChooser(DelayChooser):
         """See `DelayChooser`. The main thread, which others are timed by, is held up briefly."""
         if not (self.of_point and self._preemptions) or self._at_points.random() >= self.of_point:
             return None
-        self._preemptions, self.free = self._preemptions - 1, self.free + 1
+        self._preemptions = self._preemptions - 1
+        self.free = self.free + 1
         if (how := self._at_points.random()) < 0.3:
             return self._within(key, LATE, 0, self._at_points.randint(1, 3))
         brief = self._at_points.choice((0.001, 0.001, 0.002, 0.02))
@@ -99,7 +102,8 @@ class RandomDelayChooser(DelayChooser):
         chance = self.chance
         if chance.random() >= self.of_event:
             return None
-        how, turns = chance.random(), chance.choice((0, 0, 0, 1, 1, 2, 3, chance.randint(4, 9)))
+        how = chance.random()
+        turns = chance.choice((0, 0, 0, 1, 1, 2, 3, chance.randint(4, 9)))
         if how < 0.2:
             return self._within(event.key, LATE, 0, turns or 1)
         if how < 0.35 and (seconds := self._aimed()) > 3 * SLACK:
@@ -111,7 +115,8 @@ class RandomDelayChooser(DelayChooser):
 
     def turn(self, key: str, timer: bool) -> ScheduleDecision | None:
         """See `DelayChooser`."""
-        drawn, scheduler = self.chance.random(), self.loop.scheduler
+        drawn = self.chance.random()
+        scheduler = self.loop.scheduler
         if self._overtaken and self._overtaken.get(scheduler.last) == scheduler.since:
             return self._within(key, STALL, 2 * SLACK)
         if drawn < self.of_fault:
@@ -138,7 +143,8 @@ class RandomDelayChooser(DelayChooser):
         kinds = [one for one in self.kinds if one in DEATHS]
         if not kinds or crashes >= _CRASHES or self.chance.random() >= chance:
             return None
-        kind, seconds = self.chance.choice(kinds), self.chance.choice((0, self._time()))
+        kind = self.chance.choice(kinds)
+        seconds = self.chance.choice((0, self._time()))
         return self._within(key, kind, seconds, target=host)
 
     @cached_property
@@ -177,7 +183,8 @@ class RandomDelayChooser(DelayChooser):
         return self.chance.choice(near[: self.chance.choice((1, 3, len(near)))]) if near else 0
 
     def _time(self) -> float:
-        how, known = self.chance.random(), [t for t in self.shape.durations if t <= self.scale]
+        how = self.chance.random()
+        known = [t for t in self.shape.durations if t <= self.scale]
         if how < 0.4 and (seconds := self._aimed()):
             return seconds + self.chance.choice((-1, 1)) * SLACK / 4
         if how < 0.6 and known:
@@ -190,7 +197,8 @@ class RandomDelayChooser(DelayChooser):
         seconds = round(max(0.0, seconds), 6)
         if seconds > self.left or not self.free or not (seconds or turns or target):
             return None
-        self.left, self.free = self.left - seconds, self.free - 1
+        self.left = self.left - seconds
+        self.free = self.free - 1
         return ScheduleDecision(at, kind, seconds, turns, target)
 
 
@@ -203,7 +211,8 @@ class PriorityDelayChooser(RandomDelayChooser):
 
     def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule, shape, budget)
-        events, changes = range(1, shape.events + 2), self.chance.randint(0, 3)
+        events = range(1, shape.events + 2)
+        changes = self.chance.randint(0, 3)
         self._changes = sorted(self.chance.sample(events, min(changes, len(events))))
         self._waits: dict[str, float] = {}
         self.scale = min(self.scale, budget / math.sqrt(shape.events + 1))

@@ -63,7 +63,8 @@ class TimelineRecorder:
     def __init__(self, loop: SimulatedLoop) -> None:
         self.rows: deque[TimelineRow] = deque(maxlen=_KEPT)
         self.open = True
-        self._loop, self._scheduler = loop, loop.scheduler
+        self._loop = loop
+        self._scheduler = loop.scheduler
         self._moved: set[FrameType] = set()
         self._last: Line | None = None
         self._preemption: list[TimelineRow] = []
@@ -72,7 +73,8 @@ class TimelineRecorder:
         self._task: object = None
         self._began = 0.0
         """The time at which the loop's thread last went on."""
-        loop.scheduler.note, loop.scheduler.is_recorded = self._decided, True
+        loop.scheduler.note = self._decided
+        loop.scheduler.is_recorded = True
         loop.threads.around = self._thread
         self._main = {"callback"}
         self.statements = StatementRecorder(
@@ -92,7 +94,8 @@ class TimelineRecorder:
     @contextmanager
     def recording(self) -> Iterator[None]:
         """Follow the callbacks of all loops in this process."""
-        run, before = asyncio.Handle._run, (sys.gettrace(), threading.gettrace())
+        run = asyncio.Handle._run
+        before = (sys.gettrace(), threading.gettrace())
         asyncio.Handle._run = lambda handle: self._callback(handle, run)  # type: ignore[assignment, method-assign]
         sys.settrace(self._entered)
         threading.settrace(self._entered)
@@ -125,13 +128,15 @@ class TimelineRecorder:
 
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
         task = self._task = getattr(handle._callback, "__self__", None)
-        self._began, fault_free = self._scheduler.now, self._scheduler.fault_free
+        self._began = self._scheduler.now
+        fault_free = self._scheduler.fault_free
         if isinstance(task, DeterministicTask) and task.is_main:
             self._main.add(task_name(task))
         run(handle)
         began = self._began
         if fault_free or (task is not None and task is self._loop.hidden):
-            self._moved, self._last = set(), None
+            self._moved = set()
+            self._last = None
         elif isinstance(task, asyncio.Task):
             self._stretch(began, task_name(task), await_stack(task.get_coro()))
         else:
@@ -139,14 +144,17 @@ class TimelineRecorder:
 
     def _thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
         self._loop_stops()
-        began, name = self._scheduler.now, thread.name
+        began = self._scheduler.now
+        name = thread.name
         run()
-        who, service = name or thread.label, self._loop.threads.service
+        who = name or thread.label
+        service = self._loop.threads.service
         while service is not None and self._last and self.rows and self.rows[-1].who == who:
             self.rows.pop()  # it has only stopped for a moment that nobody used
         self._stretch(began, who, thread.stack(), is_thread=True)
         self.rows += self._preemption
-        self._preemption, self._began = [], self._scheduler.now
+        self._preemption = []
+        self._began = self._scheduler.now
 
     def _loop_stops(self) -> None:
         """End the stretch of the loop's thread, if that blocks in the middle of a callback."""
@@ -177,11 +185,13 @@ class TimelineRecorder:
         for depth, (frame, line) in enumerate(
             shown if self.open and not self._scheduler.fault_free else ()
         ):
-            file, text = frame.f_code.co_filename, _source(frame, line)
+            file = frame.f_code.co_filename
+            text = _source(frame, line)
             self.rows.append(
                 TimelineRow(began - self._scheduler.began, who, file, line, text, depth)
             )
-        self._moved, self._last = set(), None
+        self._moved = set()
+        self._last = None
         self._raised.clear()
 
     def _decided(self, decision: ScheduleDecision, subject: str) -> None:
@@ -216,7 +226,8 @@ def table_lines(rows: Sequence[TimelineRow], width: int, most: int = 60) -> Iter
     for before, at in zip([-1, *kept], kept, strict=False):
         if at - before > 1:
             yield f"{'':>{wide[0]}}  ... {at - before - 1:,} more"
-        (time, who, where), row = cells[at], rows[at]
+        time, who, where = cells[at]
+        row = rows[at]
         middle = f"{who:<{wide[1]}}  {where:<{wide[2]}}  {'  ' * row.depth}" if row.who else ">> "
         text = f"{time:>{wide[0]}}  {middle}{row.text}"
         yield text if len(text) <= width else f"{text[: width - 1]}…"

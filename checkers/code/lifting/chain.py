@@ -61,7 +61,9 @@ class RefinementChain:
     """Maps the states of a spec through its refinements."""
 
     def __init__(self, concrete: Instance, abstract: Instance, names: Sequence[str]) -> None:
-        self.concrete, self.abstract, self.names = concrete, abstract, tuple(names)
+        self.concrete = concrete
+        self.abstract = abstract
+        self.names = tuple(names)
         read = self.sources([one.name for one in abstract.ir.variables])
         self._read = [at for at, one in enumerate(concrete.ir.variables) if one.name in read]
         self._known: dict[State, State | None] = {}
@@ -135,7 +137,8 @@ class RefinementChain:
     def _adopted(self, shape: SpecSchema, state: State) -> State:
         """The same state in the abstract instance's own nodes and classes."""
         universe = self.abstract.universe
-        writer, reader = _NodeRenamingCodec(shape.universe, universe), ValueCodec(universe)
+        writer = _NodeRenamingCodec(shape.universe, universe)
+        reader = ValueCodec(universe)
         return tuple(
             reader.decode(writer.encode(value, one.type), one.type, one.name)
             for one, value in zip(self.abstract.ir.variables, state, strict=True)

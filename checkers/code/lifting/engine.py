@@ -50,7 +50,8 @@ class TraceLifter:
         return with_capacity(self.chain.concrete, lambda: self._find(meta, max_states, detour))
 
     def _find(self, meta: TraceMeta, max_states: int, detour: bool) -> LiftedTrace | str:
-        concrete, image = self.chain.concrete, self.chain.image
+        concrete = self.chain.concrete
+        image = self.chain.image
         views = [self._view(state) for state in self.trace.states]
         # The last state of each stretch of the trace in which the view stays the same.
         marks = [at for at, view in enumerate(views) if views[at + 1 : at + 2] != [view]]
@@ -83,7 +84,8 @@ class TraceLifter:
 
     def _shows(self, images: Sequence[State | None]) -> bool:
         """Ask the reference if the trace's claim is true of these last states."""
-        states, spec = tuple(one for one in images if one is not None), self.chain.abstract
+        states = tuple(one for one in images if one is not None)
+        spec = self.chain.abstract
         end = replace(self.trace, states=states, labels=())
         if len(states) < len(images) or self._is_idle(states):
             return False
@@ -116,7 +118,8 @@ class TraceLifter:
     def _why_not(self, search: LiftingSearch, marks: Sequence[int], model: str) -> str:
         if search.furthest < 0:
             return f"no initial state of {model} maps to the first state of the trace"
-        done, labels = marks[search.furthest], self.trace.labels
+        done = marks[search.furthest]
+        labels = self.trace.labels
         wanted = f"follows the trace to where {self.trace.claim}"
         if done < len(labels):
             wanted = f"follows step {done + 1} of the trace, {step_text(labels[done])}"
@@ -148,6 +151,7 @@ class TraceLifter:
 
     def _read(self) -> Collection[str]:
         """The abstract variables that the claim depends on."""
-        name, ir = self.trace.meta.property, self.chain.abstract.ir
+        name = self.trace.meta.property
+        ir = self.chain.abstract.ir
         mapping = [expr for one in ir.refinements if one.name == name for expr in one.mapping]
         return variables_read(name, ir).union(*map(state_read, mapping)) or self.trace.variables

@@ -44,7 +44,9 @@ class LiftingSearch:
     """
 
     def __init__(self, semantics: Semantics, course: AbstractStateTargets, max_states: int) -> None:
-        self._semantics, self._course, self._most = semantics, course, max_states
+        self._semantics = semantics
+        self._course = course
+        self._most = max_states
         self._came: dict[_Place, tuple[_Place, Label] | None] = {}
         self._waiting: dict[int | None, deque[_Place]] = {}
         self._expanded: Counter[int | None] = Counter()
@@ -111,7 +113,8 @@ class LiftingSearch:
             self.furthest = max(self.furthest, place[1] or 0)
 
     def _path(self, end: _Place, came: tuple[_Place, Label] | None) -> LiftedRun:
-        places, labels = deque([end]), deque[Label]()
+        places = deque([end])
+        labels = deque[Label]()
         while came is not None:
             places.appendleft(came[0])
             labels.appendleft(came[1])

@@ -142,7 +142,8 @@ class MutantConformanceCheck:
 
     def _failures(self, known: frozenset[_FailureKey] | None = None) -> list[WalkFailure]:
         """All failures; or those up to the first run that has one which is not known."""
-        planned, drive = self._walks, self._drive()
+        planned = self._walks
+        drive = self._drive()
         done = drive.done
 
         def walks() -> Iterator[PlannedWalk]:

@@ -23,7 +23,8 @@ class MutantImportHook(importlib.abc.MetaPathFinder, importlib.abc.Loader):
     """An import hook that supplies one mutated module."""
 
     def __init__(self, name: str, code: CodeType) -> None:
-        self.name, self.code = name, code
+        self.name = name
+        self.code = code
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None

@@ -53,7 +53,8 @@ class SourceMutant:
 def source_mutants(path: str) -> Iterator[SourceMutant]:
     """All mistakes in the functions of a module, in the order of its lines."""
     text = read_source(path)
-    tree, source = ast.parse(text, path), SourceFile(path, lines_of(text))
+    tree = ast.parse(text, path)
+    source = SourceFile(path, lines_of(text))
     found = [
         (source.span(piece), number, mistake, wrong)
         for number, node in enumerate(ast.walk(tree))

@@ -106,7 +106,8 @@ def judge_code_mutants(
     def judge(number: int) -> MutantVerdict:
         name, mutant = chosen[number]
         place = mutant.place
-        noticed, hint = "", "no run gets there"
+        noticed = ""
+        hint = "no run gets there"
         if parts := reached.get((place.file, place.line)):
             noticed = _tried(stale, parts, (name, mutant.code), patience)
             hint = "" if noticed else "the code passes all the same"

@@ -31,7 +31,8 @@ class RunDependencies:
 
     def spread(self, symptoms: Weighted) -> Weighted:
         """Yield each execution with the greatest weight that reaches it from a symptom."""
-        seen, order = set[Execution](), count()
+        seen = set[Execution]()
+        order = count()
         queue = sorted((-weight, next(order), one) for one, weight in symptoms)
         while queue:
             weight, _, one = heapq.heappop(queue)

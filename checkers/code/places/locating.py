@@ -54,8 +54,10 @@ _Filter = Callable[[Label], bool]
 
 _NAMED = 3
 _CALLERS = 4
-_WALKS, _LENGTH = 20, 8  # in each instance; the steps after the part of the trace that is kept
-_ENOUGH, _FEW = 30, 5  # agreeing steps of the action
+_WALKS = 20  # in each instance
+_LENGTH = 8  # steps after the part of the trace that is kept
+_ENOUGH = 30  # agreeing steps of the action
+_FEW = 5
 _RUN = 20.0  # real seconds for a run on the scheduled loop
 _MOST = 300  # executions of steps that overlap
 _SECONDS = 5.0  # for code that really sleeps
@@ -71,7 +73,8 @@ class DivergenceLocator:
     code: ImplementationCode
 
     def __post_init__(self) -> None:
-        self._is_wanted, self._has_traced = cache(self.code.owns), False
+        self._is_wanted = cache(self.code.owns)
+        self._has_traced = False
 
     def traced(self, trace: Trace, is_watched: _Filter = lambda _: False) -> LineTrace:
         """Follow a trace. The adapter's lines count only if the code has none."""
@@ -104,11 +107,13 @@ class DivergenceLocator:
         self, trace: Trace, instances: Iterable[Instance], *, watching: bool
     ) -> tuple[CodeLine, ...] | None:
         """Rank the lines of the step that fails. None if watching its writes blocks the code."""
-        failed, agreeing = self.traced(trace, lambda _: watching), list[AgreeingStep]()
+        failed = self.traced(trace, lambda _: watching)
+        agreeing = list[AgreeingStep]()
         if failed.is_blocked:
             return None
         if failed.label and any(failed.visits) and not trace.meta.processes:
-            action, deadline = failed.label.action, Deadline(_SECONDS)
+            action = failed.label.action
+            deadline = Deadline(_SECONDS)
             known = path_like(trace, trace.states, trace.labels[: len(failed.visits) - 1])
             for instance in instances:
                 for walk in _walks(instance, known, action):
@@ -128,13 +133,15 @@ class DivergenceLocator:
         tracer = LineTracer(self.adapter, cache(is_wanted))
         tester = tester_of(trace, self.instance, tracer, self.flaws)
         tester.prepare(trace)
-        saved, visits = SavedSchedule.of(overlap.schedule), list[ExecutedLine]()
+        saved = SavedSchedule.of(overlap.schedule)
+        visits = list[ExecutedLine]()
         log: list[LogEntry] = []
 
         async def program() -> None:
             loop = cast(SimulatedLoop, asyncio.get_running_loop())
             loop.servers.log = log
-            outer, phases = loop.before_turn, [visits]
+            outer = loop.before_turn
+            phases = [visits]
 
             def before_turn() -> None:
                 if outer is not None:
@@ -201,7 +208,8 @@ def path_like(trace: Trace, states: Sequence[State], labels: Sequence[Label]) ->
 
 def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
     """Yield random walks that end with an action. In the trace's instance they branch off it."""
-    chance, evaluator = Random(0), AutoCapacityEvaluator(instance, instance)
+    chance = Random(0)
+    evaluator = AutoCapacityEvaluator(instance, instance)
     successors: Callable[[State], list[tuple[Label, State]]] = cache(
         lambda state: [
             (one.label, one.target)
@@ -217,7 +225,8 @@ def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
         known = Trace(variables, (starts[0],), (), meta)
     for _ in range(_WALKS):
         kept = chance.randint(0, len(known.labels))
-        states, labels = [*known.states[: kept + 1]], [*known.labels[:kept]]
+        states = [*known.states[: kept + 1]]
+        labels = [*known.labels[:kept]]
         try:
             while len(labels) < kept + _LENGTH and (steps := successors(states[-1])):
                 wanted = [one for one in steps if one[0].action == action]

@@ -35,7 +35,8 @@ class ImplementationCode:
 
     def owns(self, code: CodeType) -> bool:
         """True for code of the implementation itself."""
-        file, outermost = code.co_filename, code.co_qualname.partition(".")[0]
+        file = code.co_filename
+        outermost = code.co_qualname.partition(".")[0]
         is_harness = file in self._excluded or (file, outermost) in self._harness
         return self.is_in_session(code) and not is_harness
 

@@ -62,7 +62,9 @@ class _Symptoms:
     def __init__(
         self, run: Sequence[Execution], failed: LineTrace, agreeing: Sequence[AgreeingStep]
     ) -> None:
-        self._run, self._failed, self.step = run, failed, len(failed.visits)
+        self._run = run
+        self._failed = failed
+        self.step = len(failed.visits)
         self._own = [one for one in run if one.step == self.step]
         self._all = [*(x for one in agreeing for x in one.executions), *run]
         alike = [x for x in agreeing if failed.label and x.action == failed.label.action]
@@ -141,7 +143,8 @@ class _Symptoms:
         label = self._failed.label
         restarts = label is not None and label.kind in (Kind.CRASH, Kind.RESTART)
         weight = 1 if restarts else 0.45
-        fields, variables = _fields(self._wrong), {one.variable for one in self._wrong}
+        fields = _fields(self._wrong)
+        variables = {one.variable for one in self._wrong}
         earlier = [one for one in self._run if one.step < self.step]
         writes = [one for one in earlier if _fields(one.changes) & fields]
         writes = writes or [x for x in earlier if any(y.variable in variables for y in x.changes)]

@@ -185,7 +185,8 @@ def _link(run: Iterable[Execution]) -> None:
     written: dict[tuple[str, int], Execution] = {}
     opened: dict[Statement, Execution] = {}
     for one in run:
-        frame, parameters = one.visit.frame, one.parameters
+        frame = one.visit.frame
+        parameters = one.parameters
         for name in sorted(one.statement.reads):
             given = one.caller if name in parameters else None
             if source := written.get((name, 0 if name[0] == "." else frame), given):

@@ -50,7 +50,8 @@ def recording_functions(
     module: ModuleType, adapter: AnyAdapter, spec: type | None
 ) -> Iterator[FunctionRecorder]:
     """Record the calls within the block. `module` is that of the adapter."""
-    recorder, files = FunctionRecorder(), defaultdict(list)
+    recorder = FunctionRecorder()
+    files = defaultdict(list)
     if adapter.control in (Control.IN_PROCESS, Control.SCHEDULED):
         for function in ImplementationCode(module, spec).functions:
             files[function.__code__.co_filename].append(function)
@@ -68,7 +69,8 @@ def _watch(
         plain = _compiled(tree, file)
     except (OSError, SyntaxError, ValueError, RecursionError):
         return
-    flags, on_import = mmap.mmap(-1, source.count("\n") + 2), set(_called_on_import(tree))
+    flags = mmap.mmap(-1, source.count("\n") + 2)
+    on_import = set(_called_on_import(tree))
     lines = {}
     for node in ast.walk(tree):
         if isinstance(node, _Definition) and node.name not in on_import and _is_reported(node):
@@ -76,7 +78,8 @@ def _watch(
             lines[first, node.name] = node.lineno
             _add_flag(node)
     # Code that a hook has rewritten, or whose file has changed, equals none of the plain codes.
-    copies, places = dict(zip(plain, _compiled(tree, file), strict=True)), set()
+    copies = dict(zip(plain, _compiled(tree, file), strict=True))
+    places = set()
     for function in functions:
         if (copy := copies.get(function.__code__)) is not None:
             undo.callback(setattr, function, "__code__", function.__code__)

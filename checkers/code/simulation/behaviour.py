@@ -124,7 +124,8 @@ class _EventToStepMatcher:
             found, nearest = min(near, key=lambda one: len(one[0]))
             told = (f"{d.field}: {_one(d.left)} on the spec, {_one(d.right)}" for d in found)
             return (f"after {nearest} the states differ", *told)
-        reasons, ir = [], self._instance.ir
+        reasons = []
+        ir = self._instance.ir
         for action in ir.actions:
             label: Label | None = event.label
             if event.message is not None:

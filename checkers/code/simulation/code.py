@@ -136,7 +136,8 @@ class PredicateSourceWriter(PythonWriter):
             case Op.FIELD if _is_slots(expr):
                 return self.collected(f"slots({args[0]}, {self._keys(expr.type)})", expr.type)
             case Op.WITH if _of_nodes(expr.type):
-                old, at = self.held(args[0]), self.held(f"{args[1]}.index")
+                old = self.held(args[0])
+                at = self.held(f"{args[1]}.index")
                 return f"[*{old}[:{at}], {args[2]}, *{old}[{at} + 1 :]]"
             case Op.WITH:
                 return f"{{**{args[0]}, {args[1]}: {args[2]}}}"

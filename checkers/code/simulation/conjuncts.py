@@ -140,7 +140,8 @@ class IncrementalPredicate:
     def _function(self, binders: tuple[Binder, ...], body: Expr, fixed: str | None) -> Judging:
         """A function that judges the body for all values of the binders; `fixed` has one only."""
         self._code.variables.clear()
-        self._code.lines, self._code.names = [], {}
+        self._code.lines = []
+        self._code.names = {}
         self._loops(binders, body, fixed)
         lines = self._code.lines
         for name in self._code.names.values():

@@ -138,7 +138,8 @@ def tightened(
             with suppress(ValueError):  # not with these others
                 tried = made({**chosen, bound: lower})
                 if tried is not None and len(tried) <= len(trace):
-                    trace, labels = tried, tried.labels
+                    trace = tried
+                    labels = tried.labels
                     chosen[bound] = lower
                     break
     return trace

@@ -72,7 +72,8 @@ class InvariantMonitor:
 
     def begin(self, now: State, before: State, universe: Universe) -> str | None:
         """Start checking a run in the state `now`. The caller updates both states in place."""
-        self._now, self._before = now, before
+        self._now = now
+        self._before = before
         self._last = [(variable, None, None) for variable in now]
         for one in self._predicates.values():
             one.begin(now, before, universe)
@@ -92,7 +93,8 @@ class InvariantMonitor:
         for at, (variable, node, kept) in enumerate(changes):
             if variable in self._sequences and not self._note(variable, node, kept):
                 changes[at] = (GROWN + variable, node, kept)
-        last, self._last = self._last, changes
+        last = self._last
+        self._last = changes
         return self._judge(changes, CheckScope.STEP) or self._judge(last, CheckScope.REST)
 
     def _judge(self, changes: Sequence[Change], about: CheckScope) -> str | None:
@@ -109,7 +111,8 @@ class InvariantMonitor:
         calls = self._plans.get(planned)
         if calls is None:
             calls = self._plans[planned] = list(self._plan(*planned))
-        now, before = self._now, self._before
+        now = self._now
+        before = self._before
         try:
             for name, judging in calls:
                 if not judging(now, before, node):

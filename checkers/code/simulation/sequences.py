@@ -55,7 +55,8 @@ class CommonPrefixCache:
         known = self.length[one]
         if known[other] >= last:
             return True
-        left, right = self._sequences[one], self._sequences[other]
+        left = self._sequences[one]
+        right = self._sequences[other]
         length = known[other] = common(left, right, known[other])
         return length >= last or same(left, right, length, last)
 
@@ -79,7 +80,8 @@ class UnchangedPrefixes:
 
     def begin(self, now: Sequence[Sequence[Value]], before: Sequence[Sequence[Value]]) -> None:
         """Track new sequences, which the caller updates in place. They start unchanged."""
-        self._now, self._before = now, before
+        self._now = now
+        self._before = before
         self._length = [len(one) for one in now]
 
     def note(self, node: int, length: int | None = None) -> None:

@@ -47,7 +47,8 @@ class HistoryWriter:
     """
 
     def __init__(self, path: Path) -> None:
-        self._file, self._began = path.open("wb", buffering=0), time.monotonic()
+        self._file = path.open("wb", buffering=0)
+        self._began = time.monotonic()
         self.lock = threading.RLock()
         self.lines = 0
         self.outcomes = Counter[tuple[str, str]]()
@@ -97,7 +98,9 @@ class _ClientSession:
     """One process of the history, with its connection."""
 
     def __init__(self, clients: ClientPool, number: int, nodes: Sequence[NodeProcess]) -> None:
-        self._clients, self.number, self._nodes = clients, number, nodes
+        self._clients = clients
+        self.number = number
+        self._nodes = nodes
         self._at = number
         self._client: NodeClient | None = None
 
@@ -129,7 +132,8 @@ class _ClientSession:
         journal = self._clients.journal
         known = {"key": call.key, "value": call.value, "node": self._node.place.name}
         position = journal.write(self.number, "invoke", call.f, **known)
-        result, stays = None, True
+        result = None
+        stays = True
         try:
             result = self._client.perform(call)
             result = self._understood(call, result)
@@ -144,7 +148,9 @@ class _ClientSession:
             is_usual = call.f == "cas" and result is False
             known["error"] = str(error) if is_usual else journal.blame(error, call.f)
         else:
-            call.outcome, call.result, known["value"] = "ok", result, result
+            call.outcome = "ok"
+            call.result = result
+            known["value"] = result
         journal.write(self.number, call.outcome, call.f, **known)
         # After an unknown outcome a late answer could be taken for that of the next call.
         if not stays:
@@ -175,7 +181,9 @@ class _ClientSession:
 
     def move(self) -> None:
         """Close the connection. The next one goes to the next node."""
-        client, self._client, self._at = self._client, None, self._at + 1
+        client = self._client
+        self._client = None
+        self._at = self._at + 1
         with suppress(Exception):
             if client:
                 client.close()
@@ -193,11 +201,14 @@ class ClientPool:
     def __init__(
         self, cluster: ProcessCluster, workload: Workload, journal: HistoryWriter, seed: int
     ) -> None:
-        self.cluster, self.workload, self.journal = cluster, workload, journal
+        self.cluster = cluster
+        self.workload = workload
+        self.journal = journal
         self.failure: BaseException | None = None
         self.tallies: dict[str, CallTally] = {}
         """By operation, without the first and last calls. The journal's lock guards it."""
-        self._going, self._over = threading.Event(), threading.Event()
+        self._going = threading.Event()
+        self._over = threading.Event()
         self._busy: dict[int, float] = {}
         self._directions: list[str] | None = None
         self._directed = threading.Condition()
@@ -241,7 +252,8 @@ class ClientPool:
         self, nodes: Sequence[NodeProcess], calls: Iterable[ClientCall], until: Deadline
     ) -> RetriedCalls:
         """Start repeating each call at one of the nodes until it succeeds."""
-        retried, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
+        retried = RetriedCalls()
+        session = _ClientSession(self, next(self._numbers), nodes)
         self._spawn(self._repeat, session, list(calls), until, retried)
         return retried
 
@@ -259,7 +271,8 @@ class ClientPool:
         threading.Thread(target=guarded, daemon=True).start()
 
     def _work(self, session: _ClientSession, random: Random) -> None:
-        calls, target = self.workload.calls(session.number, random), self.cluster.target
+        calls = self.workload.calls(session.number, random)
+        target = self.cluster.target
         due = 0.0
         while self._going.wait():
             now = time.monotonic()
@@ -281,11 +294,13 @@ class ClientPool:
                     return
                 self._busy[session.number] = self.journal.now()
                 tally = self.tallies.setdefault(call.f, CallTally())
-                tally.made, tally.last_call = tally.made + 1, self.journal.now()
+                tally.made = tally.made + 1
+                tally.last_call = self.journal.now()
             session.perform(call)
             if call.outcome == "ok" and call.result is not False:
                 with self.journal.lock:
-                    tally.succeeded, tally.last_success = tally.succeeded + 1, self.journal.now()
+                    tally.succeeded = tally.succeeded + 1
+                    tally.last_success = self.journal.now()
             del self._busy[session.number]
             if random.random() < _WANDER:
                 session.move()

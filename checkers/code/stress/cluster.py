@@ -68,7 +68,8 @@ class ProcessCluster:
 
     def __init__(self, target: StressTarget, logs: Path, stack: ExitStack) -> None:
         """Start nothing yet. When `stack` unwinds, processes and data are gone."""
-        self.target, self._stack = target, stack
+        self.target = target
+        self._stack = stack
         self.nodes: dict[str, NodeProcess] = {}
         self.problem = ""
         """A breach of the rules by a node, after which the run cannot go on."""
@@ -146,7 +147,8 @@ class ProcessCluster:
 
     def usage(self, node: NodeProcess) -> tuple[int | None, int]:
         """The bytes of a node in memory, if it is up, and on disk without its event logs."""
-        data, events = node.place.data, self.target.events
+        data = node.place.data
+        events = self.target.events
         logs = {*data.glob(events.files)} if events else set()
         disk = sum(size for file, (_, size, _) in stamps(data).items() if file not in logs)
         return node.tree.memory() if node.tree and node.up else None, disk
@@ -224,7 +226,8 @@ class ProcessCluster:
 
 
 def _prepare(node: NodeProcess) -> None:
-    group, place = node.group, node.place
+    group = node.group
+    place = node.place
     for name, template in group.files.items():
         require_loopback_text(text := place.fill(template), f"{place.name}: {name}")
         (place.data / name).parent.mkdir(parents=True, exist_ok=True)
@@ -274,7 +277,9 @@ class TcpCluster(ProcessCluster):
             for key, port in one.place.ports.items()
         }
         routes |= {proxy: routes[port] for proxy, port in self.network.destinations().items()}
-        name, target, memory = node.place.name, self.target, self._memories.setdefault(client, {})
+        name = node.place.name
+        target = self.target
+        memory = self._memories.setdefault(client, {})
         own = name, self._doors[name], target.timeout, client
         assert target.connect
         return target.connect(Endpoint(*own, self._doors, routes, target.parameters, memory))
@@ -285,8 +290,11 @@ class TcpCluster(ProcessCluster):
             self.network.struck.add(fault)
         if not fault.torn:
             return super().begin(fault)
-        node, random = self.nodes[fault.nodes[0]], Random(fault.number)
-        tree, group, data = node.tree, node.group, node.place.data
+        node = self.nodes[fault.nodes[0]]
+        random = Random(fault.number)
+        tree = node.tree
+        group = node.group
+        data = node.place.data
         if not (group.torn and tree and node.up):
             return super().begin(fault)
         if group.tear:

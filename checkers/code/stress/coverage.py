@@ -18,7 +18,9 @@ from .target import StressTarget
 
 _BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate", "steered")
 _HUNG = 8  # timeouts, which is more than a call with all its repetitions takes
-_FEWEST, _FEWEST_OF_A_KIND, _LEAST_SHARE = 20, 5, 0.05  # of successes
+_FEWEST = 20  # successes
+_FEWEST_OF_A_KIND = 5
+_LEAST_SHARE = 0.05  # of successes
 
 
 @dataclass(frozen=True)
@@ -87,7 +89,8 @@ def unused_guides(target: StressTarget, injected: Sequence[InjectedFault]) -> li
 
 def unmatched_patterns(cluster: ProcessCluster) -> Iterator[Omission]:
     """The target's patterns that match no file with content in the folder of a node."""
-    target, lacking = cluster.target, dict[str, list[str]]()
+    target = cluster.target
+    lacking = dict[str, list[str]]()
     for name, node in cluster.nodes.items():
         patterns = {
             "torn": node.group.torn if target.rates.get("torn") else "",
@@ -113,7 +116,8 @@ def hung_clients(clients: ClientPool, began: float, ended: float) -> list[Omissi
 
 def too_few_successes(calls: Mapping[str, CallTally], needs: Collection[str]) -> str:
     """The reason why the calls under faults have shown nothing, if there is one."""
-    good, every = sum(x.succeeded for x in calls.values()), sum(x.made for x in calls.values())
+    good = sum(x.succeeded for x in calls.values())
+    every = sum(x.made for x in calls.values())
     never = [f for f in needs if f not in calls or not calls[f].succeeded]
     if never and good:
         return f"no {never[0]} succeeded"

@@ -52,14 +52,16 @@ class HttpTemplateClient:
     def __init__(
         self, requests: Mapping[str, HttpRequestTemplate], port: str, node: Endpoint
     ) -> None:
-        self._requests, self._node = requests, node
+        self._requests = requests
+        self._node = node
         self._ports = [one[port] for one in node.others.values() if port in one]
         self._link = HTTPConnection(node.host, node.ports[port], timeout=node.timeout)
         self._link.connect()
 
     def perform(self, call: ClientCall) -> Any:
         """The result. Raises Refused, and other errors if the outcome is unknown."""
-        request, client = self._requests[call.f], self._node.client
+        request = self._requests[call.f]
+        client = self._node.client
         values = {"key": call.key, "value": call.value, "client": client}
         if isinstance(call.value, tuple):
             values.update(zip(("old", "new"), call.value, strict=False))

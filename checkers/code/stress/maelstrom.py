@@ -96,12 +96,14 @@ class MaelstromRouter(FaultyNetwork):
     ) -> None:
         """Greet a process before anything else reaches it, and carry its messages until it ends."""
         with stdin, stdout, ExitStack() as stack:
-            lines, line = asyncio.StreamReader(_MOST_BYTES), b""
+            lines = asyncio.StreamReader(_MOST_BYTES)
+            line = b""
             protocol = asyncio.StreamReaderProtocol(lines)
             stack.callback((await self.loop.connect_read_pipe(lambda: protocol, stdout))[0].close)
             pipe = (await self.loop.connect_write_pipe(asyncio.Protocol, stdin))[0]
             stack.callback(lambda: None if pipe.is_closing() else pipe.abort())
-            self._inputs[node], self._readers[node] = pipe, lines
+            self._inputs[node] = pipe
+            self._readers[node] = lines
             self.ready.discard(node)
             stack.callback(asyncio.create_task(greet()).cancel)
             try:
@@ -137,7 +139,8 @@ class MaelstromRouter(FaultyNetwork):
                 self._deliver(message)
 
     def _deliver(self, message: Body) -> None:
-        to, body = message["dest"], message["body"]
+        to = message["dest"]
+        body = message["body"]
         if to in self._nodes:
             line = f"{json.dumps({**message, 'id': next(self._numbers)})}\n".encode()
             if to not in self.ready and message["src"] not in (_GREETER, *SERVICES):

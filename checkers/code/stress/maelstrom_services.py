@@ -15,11 +15,16 @@ from quorate.support.omissions import Omission, OmissionKind
 Body = dict[str, Any]
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
-NO_NODE, UNSUPPORTED, NO_KEY, MISMATCH = 1, 10, 20, 22
+NO_NODE = 1
+UNSUPPORTED = 10
+NO_KEY = 20
+MISMATCH = 22
 
 _ABSENT = object()
 _VERSIONS = 32  # of each key of seq-kv
-_REPLICAS, _SKEW, _GOSSIP = 5, 0.02, 0.2  # of lww-kv; the last two are seconds at most
+_REPLICAS = 5  # of lww-kv
+_SKEW = 0.02  # seconds at most
+_GOSSIP = 0.2  # seconds at most
 
 
 def _error(code: int, text: str) -> Body:
@@ -43,7 +48,8 @@ class _SequentialStore:
     """A request that changes nothing may meet any state since the last that its node has met."""
 
     def __init__(self, random: Random) -> None:
-        self._random, self._now = random, 0
+        self._random = random
+        self._now = 0
         self._versions = defaultdict[str, deque[tuple[int, Any]]](
             lambda: deque([(0, _ABSENT)], _VERSIONS)
         )
@@ -79,14 +85,16 @@ class _LastWriteWinsStore:
     """Any replica answers, by itself. Their clocks differ, and they pass writes on late."""
 
     def __init__(self, random: Random, clock: Callable[[], float]) -> None:
-        self._random, self._clock = random, clock
+        self._random = random
+        self._clock = clock
         self._skews = [random.uniform(0, _SKEW) for _ in range(_REPLICAS)]
         self._writes: dict[str, list[_Write]] = {}
         self.doubts: dict[str, str] = {}
         """Uses for which Maelstrom's program is weaker than its documents, with the reasons."""
 
     def answer(self, key: str, request: Body) -> Body:
-        now, replica = self._clock(), self._random.randrange(_REPLICAS)
+        now = self._clock()
+        replica = self._random.randrange(_REPLICAS)
         writes = self._writes.setdefault(key, [])
         while len(writes) > 1 and max(writes[1].arrivals) <= now:
             del writes[0]
@@ -115,7 +123,8 @@ class MaelstromServices:
 
     def answer(self, service: str, node: str, request: Body) -> Body:
         """The body of the reply."""
-        kind, key = request.get("type"), json.dumps(request.get("key"), sort_keys=True)
+        kind = request.get("type")
+        key = json.dumps(request.get("key"), sort_keys=True)
         if service not in SERVICES:
             return _error(NO_NODE, f"there is no node {service}")
         if kind not in (("ts",) if service == "lin-tso" else ("read", "write", "cas")):

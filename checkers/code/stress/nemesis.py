@@ -49,7 +49,9 @@ class Nemesis:
     """The main thread of a run. The schedule's clock runs only in `strike`."""
 
     def __init__(self, clients: ClientPool, faults: Iterable[ScheduledFault]) -> None:
-        self._clients, self._cluster, self._journal = clients, clients.cluster, clients.journal
+        self._clients = clients
+        self._cluster = clients.cluster
+        self._journal = clients.journal
         self._faults = iter(faults)
         self._next = next(self._faults, None)
         self._triggers = FaultTriggers(self._cluster)
@@ -57,7 +59,9 @@ class Nemesis:
         self._suspended: list[ScheduledFault] = []
         self._guided = deque[ScheduledFault]()  # They wait for their turn.
         self._steered: _SteeredFault | None = None
-        self._restart, self._sample, self._every = math.inf, 0.0, 0.5
+        self._restart = math.inf
+        self._sample = 0.0
+        self._every = 0.5
         self.clock = 0.0
         self.injected: list[InjectedFault] = []
         self.exits: list[tuple[float, str, str]] = []
@@ -77,7 +81,8 @@ class Nemesis:
 
     def strike(self, clock: float, until: Deadline) -> None:
         """Follow the schedule up to a time of its own, or the deadline."""
-        watch, network = Deadline(spent=self.clock), self._cluster.network
+        watch = Deadline(spent=self.clock)
+        network = self._cluster.network
         while self._suspended:
             self._begin(self._suspended.pop(0))
         network.run(self._triggers.switch(on=True))
@@ -166,7 +171,8 @@ class Nemesis:
     def _watch(self, *, starting: bool) -> None:
         now = self._journal.now()
         for node, status in self._cluster.poll():
-            name, words = node.place.name, f"with status {status}{node.last_words()}"
+            name = node.place.name
+            words = f"with status {status}{node.last_words()}"
             if starting:
                 raise UsageError(self._cluster.problem or f"{name} ended at its start, {words}")
             self.exits.append((now, name, words))
@@ -181,7 +187,8 @@ class Nemesis:
             self._cluster.restart()
         if now >= self._sample and not starting:
             if len(self.usage) == _MOST_SAMPLES:
-                self.usage, self._every = self.usage[::2], 2 * self._every
+                self.usage = self.usage[::2]
+                self._every = 2 * self._every
             self.usage.append((now, [*map(self._cluster.usage, self._cluster.nodes.values())]))
             # Measuring a database's thousands of files must not hold the faults up.
             self._sample = now + max(self._every, 20 * (self._journal.now() - now))

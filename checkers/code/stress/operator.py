@@ -27,8 +27,12 @@ from .schedule import OF_OPERATORS, ScheduledFault
 from .target import StressTarget
 
 _PAUSE = 0.05
-_TO_START, _TO_MEET = 20.0, 4.0  # the most seconds for which the end of a fault waits for these
-_OLD_TIMEOUT, _OLD_ROUNDS, _OLD_KEYS = "--timeout=0.03", 3, 32
+# The most seconds for which the end of a fault waits for these.
+_TO_START = 20.0
+_TO_MEET = 4.0
+_OLD_TIMEOUT = "--timeout=0.03"
+_OLD_ROUNDS = 3
+_OLD_KEYS = 32
 
 
 class OperatedCluster(TcpCluster):
@@ -36,13 +40,15 @@ class OperatedCluster(TcpCluster):
 
     def __init__(self, target: StressTarget, logs: Path, stack: ExitStack, until: Deadline) -> None:
         super().__init__(target, logs, stack)
-        self._logs, self._root = logs, self.served[0].place.data.parent
+        self._logs = logs
+        self._root = self.served[0].place.data.parent
         self._strangers: dict[int, NodeProcess] = {}
         self._over: dict[int, threading.Event] = {}
         self._errands: list[threading.Thread] = []
         self._changing = threading.Lock()
         self._is_stopped = False
-        self._limit, self._start_by = until, until.within(until.remaining / 2)
+        self._limit = until
+        self._start_by = until.within(until.remaining / 2)
 
     def start(self) -> None:
         """Run the old cluster, and then start the new one and let its nodes meet."""
@@ -71,8 +77,10 @@ class OperatedCluster(TcpCluster):
         """Start a process that should not run, or a new member."""
         if fault.kind not in OF_OPERATORS:
             return super().begin(fault)
-        node, self._over[fault.number] = self.nodes[fault.nodes[0]], threading.Event()
-        name, is_old = node.place.name, fault.kind != "empty_folder"
+        node = self.nodes[fault.nodes[0]]
+        self._over[fault.number] = threading.Event()
+        name = node.place.name
+        is_old = fault.kind != "empty_folder"
         if fault.kind == "members":
             if self._changing.acquire(blocking=False):
                 new = self._stranger(fault, f"new{fault.number}", "--set=join=true", alone=True)
@@ -129,7 +137,8 @@ class OperatedCluster(TcpCluster):
         port: int = 0,
     ) -> NodeProcess:
         """Start a node with the command of the one that a fault strikes, in a folder of its own."""
-        like, data = self.nodes[fault.nodes[0]], self._root / f"fault-{fault.number}"
+        like = self.nodes[fault.nodes[0]]
+        data = self._root / f"fault-{fault.number}"
         data.mkdir(exist_ok=True)
         if is_old and (old := self._root / "old" / name).exists():
             shutil.copytree(old, data, dirs_exist_ok=True)
@@ -219,7 +228,8 @@ class OperatedCluster(TcpCluster):
         self._during(fault, has_asked)
 
     def _add_and_remove(self, fault: ScheduledFault, new: NodeProcess) -> None:
-        node, name = self.nodes[fault.nodes[0]], new.place.name
+        node = self.nodes[fault.nodes[0]]
+        name = new.place.name
 
         def is_in(listed: str, *request: Any) -> bool:
             _ask(node, *request)

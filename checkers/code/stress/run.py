@@ -148,7 +148,9 @@ class StressRunResult:
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts of the run."""
-        found, judged, logs = list[Omission](), self.judgement, self.validated
+        found = list[Omission]()
+        judged = self.judgement
+        logs = self.validated
         if judged is not None and judged.verdict is Verdict.INCONCLUSIVE:
             found.append(OmissionKind.UNJUDGED_RUN.of("the history is not decided", judged.reason))
         found += judged.unseen if isinstance(judged, IsolationResult) else ()
@@ -205,7 +207,9 @@ class _StressRun:
     _logs: events.RunEventLogs
 
     def __init__(self, setup: StressSettings, folder: Path) -> None:
-        self._setup, self._target, self._found = setup, setup.target, StressRunResult(folder)
+        self._setup = setup
+        self._target = setup.target
+        self._found = StressRunResult(folder)
         self._workload = setup.target.workload()
         self._workload.has = setup.target.operations
         if lacks := sorted({*self._workload.needs} - setup.target.operations):
@@ -217,10 +221,14 @@ class _StressRun:
         self._eventual = type(self._workload).unsettled is not Workload.unsettled
         self._last: dict[str, list[int]] = {}
         self._judged = -1
-        self._has_settled, self._untested, self._suspicion = False, "", ""
+        self._has_settled = False
+        self._untested = ""
+        self._suspicion = ""
 
     def run(self, faults: Iterable[ScheduledFault], seconds: float) -> StressRunResult:
-        found, setup, target = self._found, self._setup, self._target
+        found = self._found
+        setup = self._setup
+        target = self._target
         with ExitStack() as stack:
             self._journal = HistoryWriter(found.history)
             stack.callback(self._journal.close)
@@ -254,8 +262,11 @@ class _StressRun:
 
     def _work(self, seconds: float) -> None:
         """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
-        found, nemesis, target = self._found, self._nemesis, self._target
-        whole, patience = self._setup.deadline.remaining, target.patience
+        found = self._found
+        nemesis = self._nemesis
+        target = self._target
+        whole = self._setup.deadline.remaining
+        patience = target.patience
         validates = target.events and target.events.validate and seconds == math.inf
         after = 0.2 + min(whole / (4 if validates else 50), 60)
         most = 0.6 * whole if self._eventual else 1 + whole / 10
@@ -268,7 +279,8 @@ class _StressRun:
         if not self._start(end()):
             return
         self._cluster.find_bypasses()
-        began, check_at = self._journal.now(), FIRST_CHECK if seconds == math.inf else seconds
+        began = self._journal.now()
+        check_at = FIRST_CHECK if seconds == math.inf else seconds
         while True:
             self._clients.go()
             while nemesis.clock < check_at and not end().is_over:
@@ -280,7 +292,8 @@ class _StressRun:
                 faults = counted(len(nemesis.injected), "fault")
                 self._setup.progress(f"{faults}, {made:,} operations")
             self._cluster.find_bypasses()
-            over, check_at = check_at >= seconds or end().is_over, 2 * check_at
+            over = check_at >= seconds or end().is_over
+            check_at = 2 * check_at
             if not (over or self._eventual):
                 self._judge(end().within(max(1, check_at / 20)))
             if over or found.is_wrong or self._eventual:
@@ -306,13 +319,17 @@ class _StressRun:
 
     def _recover(self, until: Deadline) -> None:
         """End the faults, and read at every node until all is settled or patience has run out."""
-        found, nemesis, target = self._found, self._nemesis, self._target
+        found = self._found
+        nemesis = self._nemesis
+        target = self._target
         self._setup.progress("the last reads")
         nemesis.heal()
         nemesis.wait(self._clients.halt(), until.within(2 * target.timeout))
-        nodes, pause = self._cluster.nodes.values(), 0.1
+        nodes = self._cluster.nodes.values()
+        pause = 0.1
         nemesis.wait(lambda: all(x.up for x in nodes), until.within(target.patience))
-        due, exits = Deadline(target.patience), len(nemesis.exits)
+        due = Deadline(target.patience)
+        exits = len(nemesis.exits)
         while True:
             is_late = due.is_over
             self._read_last(until.within(1 if found.is_wrong else target.patience))
@@ -344,10 +361,12 @@ class _StressRun:
 
     def _judge(self, until: Deadline) -> list[str]:
         """Judge the history so far. Returns the complaints that time may mend."""
-        found, workload = self._found, self._workload
+        found = self._found
+        workload = self._workload
         if self._judged == self._journal.lines or not self._journal.lines:
             return []
-        self._judged, history = self._journal.lines, History(str(found.history))
+        self._judged = self._journal.lines
+        history = History(str(found.history))
         if not found.is_wrong:
             found.judgement = None  # for its memory
         seconds = round(max(until.remaining, 1), 1)
@@ -362,7 +381,8 @@ class _StressRun:
                 )
             return []
         history.reading = None  # The file is the run's own.
-        operations, judged = history.operations, HistoryResult(history, "", Verdict.HOLDS)
+        operations = history.operations
+        judged = HistoryResult(history, "", Verdict.HOLDS)
         if level := self._target.level:
             judged = judge_history(history, model_of("transactions"), budget, isolation=level)
         elif workload.model:
@@ -380,9 +400,13 @@ class _StressRun:
         return _asked(workload.unsettled, operations, last)
 
     def _sum_up(self) -> None:
-        found, nemesis = self._found, self._nemesis
-        found.outcomes, found.errors = self._journal.outcomes, self._journal.errors
-        found.injected, found.exits, found.usage = nemesis.injected, nemesis.exits, nemesis.usage
+        found = self._found
+        nemesis = self._nemesis
+        found.outcomes = self._journal.outcomes
+        found.errors = self._journal.errors
+        found.injected = nemesis.injected
+        found.exits = nemesis.exits
+        found.usage = nemesis.usage
         found.eased = self._cluster.doubts()
         for one in found.injected:
             one.end = min(one.end, self._journal.now())

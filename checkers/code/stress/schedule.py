@@ -150,14 +150,16 @@ def draw(
     Times between faults and their durations, of mean `lasts`, are exponential. A crash or pause
     of a node that is down or paused is left out, so that nodes fail independently.
     """
-    random, numbers = Random(seed), count(1)
+    random = Random(seed)
+    numbers = count(1)
     for kind in OF_MESSAGES:
         if chance := getattr(faults, kind):
             yield ScheduledFault(next(numbers), kind, 0.0, math.inf, amount=chance)
     rates = {kind: getattr(faults, kind) for kind in faults.RATES if kind != "aimed"}
     if len(nodes) < 2:
         rates.update(partition=0, one_way=0)
-    at, back = 0.0, dict.fromkeys(nodes, 0.0)
+    at = 0.0
+    back = dict.fromkeys(nodes, 0.0)
     while total := sum(rates.values()):
         at += random.expovariate(total)
         kind = random.choices([*rates], [*rates.values()])[0]
@@ -177,13 +179,16 @@ def draw_aimed(
 
     Their kinds are as frequent as those of the others, or as usual if there are none.
     """
-    random, numbers, at = Random(f"aimed {seed}"), count(1), 0.0
+    random = Random(f"aimed {seed}")
+    numbers = count(1)
+    at = 0.0
     kinds = [one for one in _AIMABLE if len(nodes) > 1 or one not in ("partition", "one_way")]
     weights = [getattr(faults, one) for one in kinds]
     weights = weights if any(weights) else [USUAL[one] for one in kinds]
     while faults.aimed:
         at += random.expovariate(faults.aimed)
-        kind, seconds = random.choices(kinds, weights)[0], random.expovariate(1 / lasts)
+        kind = random.choices(kinds, weights)[0]
+        seconds = random.expovariate(1 / lasts)
         fault = _placed(ScheduledFault(next(numbers), kind, at, seconds), nodes, random)
         peers = [one for one in nodes if one not in fault.nodes]
         origin = random.choice(peers if peers and random.random() > _AT_THE_NODE else fault.nodes)
@@ -239,7 +244,9 @@ def _placed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> Sche
 
 def packed(faults: Iterable[ScheduledFault]) -> tuple[list[ScheduledFault], float]:
     """The faults without long waits between them, and the time at which the last one ends."""
-    moved, end, saved = [], 0.0, 0.0
+    moved = []
+    end = 0.0
+    saved = 0.0
     for fault in sorted(faults, key=lambda one: one.at):
         saved += max(0.0, fault.at - saved - end - _GAP)
         moved.append(replace(fault, at=fault.at - saved))

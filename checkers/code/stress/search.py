@@ -70,7 +70,8 @@ def schedule_of(setup: StressSettings) -> Iterator[ScheduledFault]:
 
 
 def _drawn(setup: StressSettings) -> tuple[Iterator[ScheduledFault], Iterator[ScheduledFault]]:
-    target, given = setup.target, (setup.target.lasts, setup.seed)
+    target = setup.target
+    given = (setup.target.lasts, setup.seed)
     peers = target.groups[0].names
     durations = {
         name: usual_seconds(steps, target.timeout) for name, steps in target.waypoints.items()
@@ -124,7 +125,8 @@ def _repeat(
 def _before_failure(outcome: StressRunResult) -> tuple[ScheduledFault, ...]:
     """The faults that had begun when the history or the event logs went wrong."""
     logged = outcome.validated.logged_by if outcome.validated else math.inf
-    faults, judged = [x.fault for x in outcome.injected if x.start <= logged], outcome.judgement
+    faults = [x.fault for x in outcome.injected if x.start <= logged]
+    judged = outcome.judgement
     if judged is not None and judged.wrong is not None:
         early = [text for at, text in judged.history.faults if at < judged.wrong]
         del faults[sum(not text.startswith(("end-", "exit", STEERED_CRASH)) for text in early) :]
@@ -139,7 +141,9 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
         # Validating takes long, and would find another violation.
         unjudged = replace(setup.target.events, validate=())
         setup = replace(setup, target=replace(setup.target, events=unjudged))
-    trial, kept, passed = first.folder / "trial", first.folder / "shrunk", dict[object, int]()
+    trial = first.folder / "trial"
+    kept = first.folder / "shrunk"
+    passed = dict[object, int]()
 
     def tried(
         faults: tuple[ScheduledFault, ...], tries: int = 1

@@ -116,7 +116,8 @@ def usage_document(outcome: StressRunResult, target: StressTarget) -> dict[str, 
 
 def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, Any]:
     """One run as JSON data. Times are seconds since its start, and sizes bytes."""
-    judged, logs = outcome.judgement, outcome.validated
+    judged = outcome.judgement
+    logs = outcome.validated
     return {
         "verdict": outcome.verdict.value,
         "headline": headline(outcome),

@@ -311,7 +311,8 @@ def _client(
     if table.take("python", str, ""):
         kind = _code(table.only(["python"]), "python", load)
         return frozenset(dir(kind)), partial(MethodCallClient, kind)
-    port, refused = table.take("port", str, group.ports[0]), table.take("refused", list[int], ())
+    port = table.take("port", str, group.ports[0])
+    refused = table.take("refused", list[int], ())
     if port not in group.ports:
         raise table["port"].error(unknown("port", port, group.ports))
     names = [name for name, one in table.items() if isinstance(one.value, dict)]

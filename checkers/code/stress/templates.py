@@ -72,7 +72,8 @@ class NodeClusterView:
             if not lists:
                 words.append(self.fill(template))
                 continue
-            before, after = template[: lists[0].start()], template[lists[0].end() :]
+            before = template[: lists[0].start()]
+            after = template[lists[0].end() :]
             words += [self.fill(before) + x + self.fill(after) for x in self._value(lists[0][1])]
         return words
 

@@ -41,7 +41,8 @@ class TornWrite:
 
     def __init__(self, folder: Path, pattern: str) -> None:
         time.sleep(0.02)  # Writes under way end, and the clock of the files moves on.
-        self._folder, self._before = folder, stamps(folder)
+        self._folder = folder
+        self._before = stamps(folder)
         files = [one for one in folder.glob(pattern) if one in self._before]
         self._file = max(files, key=lambda one: self._before[one][2], default=None)
         if self._file and self._before[self._file][1] > _MOST:
@@ -58,7 +59,9 @@ class TornWrite:
 
     def apply(self, random: Random) -> bool:
         """Tear the file of the dead node. False unless an append to it is the only change."""
-        after, file, old = stamps(self._folder), self._file, self._old
+        after = stamps(self._folder)
+        file = self._file
+        old = self._old
         changed = {path for path, _ in self._before.items() ^ after.items()}
         if file is None or changed != {file} or after.get(file, (0,))[0] != self._before[file][0]:
             return False

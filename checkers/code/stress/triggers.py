@@ -33,7 +33,8 @@ class EventLogFollower:
     """Reads the lines that a node adds to its event logs."""
 
     def __init__(self, folder: Path, pattern: str) -> None:
-        self._folder, self._pattern = folder, pattern
+        self._folder = folder
+        self._pattern = pattern
         self._files: list[Path] = []
         self._offsets: dict[int, int] = {}  # by inode, since full logs get renamed
         self._state: dict[str, Any] = {}

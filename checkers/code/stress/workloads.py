@@ -52,13 +52,17 @@ class RegisterWorkload(_WritingWorkload):
     write that it loses is not overwritten before somebody looks.
     """
 
-    model, needs = "cas-register", ("read", "write")
-    KEYS, BUSY, CALLS_PER_KEY = 32, 2, 40
+    model = "cas-register"
+    needs = ("read", "write")
+    KEYS = 32
+    BUSY = 2
+    CALLS_PER_KEY = 40
 
     def __init__(self) -> None:
         self._numbers = count(1)
         self._seen: dict[int, Any] = {}
-        self._first, self._has_read = ClientCall("read", 0), False
+        self._first = ClientCall("read", 0)
+        self._has_read = False
 
     def first(self) -> Iterable[ClientCall]:
         """Wait until the store serves."""
@@ -71,7 +75,8 @@ class RegisterWorkload(_WritingWorkload):
         """
         for number in self._numbers:
             key = (number // self.CALLS_PER_KEY + random.randrange(self.BUSY)) % self.KEYS
-            seen, dice = self._seen.setdefault(key, None), random.random()
+            seen = self._seen.setdefault(key, None)
+            dice = random.random()
             if dice < 0.2 or client % 2:
                 call = ClientCall("read", key if dice > 0.1 else random.choice([*self._seen]))
             elif dice < 0.5 and "cas" in self.has and type(seen) is int:
@@ -225,7 +230,8 @@ class BroadcastWorkload(_WritingWorkload):
         reads = [one for some in last.values() for one in some if isinstance(one.result, tuple)]
         if not reads:
             return None
-        seen, asked = {x for one in reads for x in one.result}, min(one.call for one in reads)
+        seen = {x for one in reads for x in one.result}
+        asked = min(one.call for one in reads)
         sent = (one for one in operations if one.f == "broadcast" and one.answered < asked)
         return [one for one in sent if one.value not in seen]
 
@@ -259,7 +265,8 @@ class CounterWorkload(_WritingWorkload):
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that are no numbers, or more than all that anybody has tried to add."""
         adds = [one for one in operations if one.f == "add" and one.outcome != "fail"]
-        calls, sums = [one.call for one in adds], [0, *accumulate(one.value for one in adds)]
+        calls = [one.call for one in adds]
+        sums = [0, *accumulate(one.value for one in adds)]
         for one in _reads(operations):
             most = sums[bisect(calls, one.answered)]
             if type(one.result) not in (int, float):
@@ -292,13 +299,19 @@ class TransactionWorkload(_WritingWorkload):
     No value is written twice, so that each read names the writes that it has seen.
     """
 
-    isolation, needs = "strict-serializable", ("txn",)
+    isolation = "strict-serializable"
+    needs = ("txn",)
     WRITE = "w"
-    BUSY, WRITES_PER_KEY, MOST_STEPS, KEYS_PER_LAST_READ = 4, 16, 4, 8
+    BUSY = 4
+    WRITES_PER_KEY = 16
+    MOST_STEPS = 4
+    KEYS_PER_LAST_READ = 8
 
     def __init__(self) -> None:
-        self._numbers, self._busy = count(1), [*range(self.BUSY)]
-        self._writes, self._first = Counter[int](), _reading([0])
+        self._numbers = count(1)
+        self._busy = [*range(self.BUSY)]
+        self._writes = Counter[int]()
+        self._first = _reading([0])
 
     def first(self) -> Iterable[ClientCall]:
         """Wait until the store serves."""
@@ -340,7 +353,8 @@ class TransactionWorkload(_WritingWorkload):
 
     def last(self) -> Iterable[ClientCall]:
         """Read every key that was written."""
-        keys, size = sorted(self._writes) or [0], self.KEYS_PER_LAST_READ
+        keys = sorted(self._writes) or [0]
+        size = self.KEYS_PER_LAST_READ
         return [_reading(keys[at : at + size]) for at in range(0, len(keys), size)]
 
     def untested(self, operations: Sequence[Operation]) -> str:

@@ -44,7 +44,8 @@ class DepthFirstLogSearch:
     def __init__(self, search: LogStepper, renaming: NodeSymmetry) -> None:
         self.search = search
         self.renaming = renaming
-        self.cut, self.count = search.trail[0].cut, search.trail[0].count
+        self.cut = search.trail[0].cut
+        self.count = search.trail[0].count
         self.states: dict[State, None] = dict.fromkeys(search.trail[0].states)
         self._dead: dict[Cut, dict[Blocks, set[Hashable]]] = {}
         self._next: dict[Cut, tuple[tuple[tuple[LogEvent, Cut], ...], frozenset[Node]]] = {}
@@ -80,7 +81,9 @@ class DepthFirstLogSearch:
 
     def _place(self, cut: Cut, state: State, count: int) -> _SearchFrame:
         if count > self.count:
-            self.cut, self.count, self.states = cut, count, {}
+            self.cut = cut
+            self.count = count
+            self.states = {}
             self.search.effort = 0
         if cut == self.cut:
             self.states[state] = None
@@ -149,7 +152,8 @@ class DepthFirstLogSearch:
             for binding in self.search.bindings(state, candidate):
                 if any(self.renaming.shape(binding, b) in known for b, known in shapes.items()):
                     continue
-                place.last, targets = self.renaming.all, False
+                place.last = self.renaming.all
+                targets = False
                 for target in self.search.targets(event, state, candidate, binding):
                     targets = True
                     yield target

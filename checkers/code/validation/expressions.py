@@ -89,7 +89,8 @@ class ExpressionSourceWriter(PythonWriter):
         return super().operator(expr, args)
 
     def _coerced(self, expr: Apply, text: str) -> str:
-        source, target = expr.args[0].type, expr.type
+        source = expr.args[0].type
+        target = expr.type
         if types.is_subtype(source, target):
             return text
         value = self.held(text)

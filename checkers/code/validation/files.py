@@ -122,7 +122,8 @@ def _zstd(file: BinaryIO) -> Iterator[bytes]:
     """Spark ends a frame at each flush. Small reads bound what one call can unpack."""
     import zstandard
 
-    decompressor, frame = zstandard.ZstdDecompressor(), None
+    decompressor = zstandard.ZstdDecompressor()
+    frame = None
     while data := file.read(4096):
         while data:
             frame = frame or decompressor.decompressobj()

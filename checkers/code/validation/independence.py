@@ -111,7 +111,8 @@ class EventIndependence:
 
     def _next_in_the_way(self, touches: Touches, number: int, begin: int) -> int:
         """The first event of a row, from a place on, that does not allow another to come first."""
-        row, (since, place) = self._runs.rows[number], self._next.get((touches, number), (0, -1))
+        row = self._runs.rows[number]
+        since, place = self._next.get((touches, number), (0, -1))
         if not since <= begin <= place:
             place = begin
             while place < len(row) and self._allows(touches, self._of(row[place])):

@@ -173,8 +173,9 @@ class LogEvent:
         )
 
 
-_SHARE, _EVERY = 0.8, 10_000
-"""The share of memory that a log's events may take, and the lines between two checks of it."""
+# The share of memory that a log's events may take, and the lines between two checks of it.
+_SHARE = 0.8
+_EVERY = 10_000
 
 
 def read_log(
@@ -285,7 +286,8 @@ class _EventReader:
             return
         if type(item.get("node")) is int and self._instance.universe.of_tla:
             item = {**item, "node": str(item["node"])}
-        name, node = item.get("event"), item.get("node", "")
+        name = item.get("event")
+        node = item.get("node", "")
         if not isinstance(name, str):
             raise fail(f"{where}, event", "the name of an event", name)
         if not isinstance(node, str):
@@ -295,7 +297,8 @@ class _EventReader:
         unseen = self._named(self._map.before.get(name, ()), where)
         before = tuple(self._candidate(one, {"node": node}, where) for one in unseen)
         told = tuple(self._told(item, node, where))
-        clock, time = _clock(item, node, where), _time(item, where)
+        clock = _clock(item, node, where)
+        time = _time(item, where)
         unmodelled = str(item.get("unmodelled") or "")
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
         yield LogEvent(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)

@@ -204,11 +204,13 @@ class LogStepper:
     def _bound(
         self, candidate: CandidateAction, bound: dict[str, Value], variables: dict[str, Value]
     ) -> Iterator[tuple[Value, ...]]:
-        action, depth = candidate.action, len(bound)
+        action = candidate.action
+        depth = len(bound)
         if depth == len(action.parameters):
             yield tuple(bound.values())
             return
-        parameter, told = action.parameters[depth], candidate.parameters[depth]
+        parameter = action.parameters[depth]
+        told = candidate.parameters[depth]
         values: Iterable[Value]
         if isinstance(told, ExactPattern):
             values = (told.value,)

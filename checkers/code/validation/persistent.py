@@ -91,7 +91,8 @@ class LongSeq(Sequence[Value]):
     def __getitem__(self, index: int | slice) -> Any:
         if isinstance(index, slice):
             start, stop, _ = index.indices(len(self))
-            first, last = self._start + start, self._start + max(start, stop)
+            first = self._start + start
+            last = self._start + max(start, stop)
             if last - first <= MANY:
                 return tuple(self._items[first:last])
             return LongSeq(self._items, first, last, self._marks, self._places)
@@ -101,7 +102,8 @@ class LongSeq(Sequence[Value]):
 
     def appended(self, item: Value) -> LongSeq:
         """The sequence with one more element."""
-        items, stop = self._items, self._stop
+        items = self._items
+        stop = self._stop
         if stop == len(items):
             items.append(item)
         elif items[stop] != item:

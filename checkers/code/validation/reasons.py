@@ -135,7 +135,8 @@ def _of_step(
     binding: tuple[Value, ...],
 ) -> EventMismatch:
     """Explain a step that is disabled, or whose next state differs from the log."""
-    action, steps = candidate.action, search.steps
+    action = candidate.action
+    steps = search.steps
     names = [one.name for one in action.parameters]
     label = Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))
     taken = list(steps.taken(state, action.name, binding))

@@ -174,7 +174,8 @@ class NodeSymmetry:
 
     def _apart(self, elements: Iterable[Value]) -> _ValueSplitByNode:
         alone: list[set[Hashable]] = [set() for _ in self._nodes]
-        rest, together = set(), []
+        rest = set()
+        together = []
         for element in elements:
             if element not in self._elements:
                 nodes = self.named(element)

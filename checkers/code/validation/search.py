@@ -69,7 +69,8 @@ class LogMatchSearch(LogStepper):
     @cached_property
     def independence(self) -> EventIndependence:
         """The analysis of events that commute."""
-        actions, universe = self.steps.actions, self.steps.universe
+        actions = self.steps.actions
+        universe = self.steps.universe
         return EventIndependence(self.runs, actions, universe, self.growing, self.unlogged)
 
     def may_be_first(self, event: LogEvent, cut: Cut) -> bool:
@@ -132,8 +133,10 @@ class LogMatchSearch(LogStepper):
             if self._cut_short:
                 raise LimitReached(self._cut_short, Limit.STATES)
             return False
-        self.effort, self._cut_short = 0, ""
-        back, far = 0, len(self.trail) - 1
+        self.effort = 0
+        self._cut_short = ""
+        back = 0
+        far = len(self.trail) - 1
         while True:
             moved = orders and back <= self.limits.window
             found = self._path(self.trail[-1 - back], event, moved)
@@ -155,14 +158,17 @@ class LogMatchSearch(LogStepper):
         """Retry from the start in every order, since earlier choices may have excluded a match."""
         possible = self.possible
         for window in (self.limits.window, math.inf):
-            self.effort, self._cut_short, self._held_back = 0, "", False
+            self.effort = 0
+            self._cut_short = ""
+            self._held_back = False
             self._window = window
             found = self._any_path(event)
             self._window = self.limits.window
             if found is not None and window == math.inf:
                 raise LimitReached(self._near_only(), Limit.STATES)
             if found is not None:
-                self.trail, self.possible = [self._start()], ()
+                self.trail = [self._start()]
+                self.possible = ()
                 self._keep(found)
                 return True
             if self._cut_short:
@@ -175,7 +181,8 @@ class LogMatchSearch(LogStepper):
     def _any_path(self, event: LogEvent) -> LogMatchPoint | None:
         """The first position behind an event and all before it, in any order from the start."""
         begin = self._start()
-        level, count = {begin.cut: dict.fromkeys(begin.states)}, 0
+        level = {begin.cut: dict.fromkeys(begin.states)}
+        count = 0
         while level:
             count += 1
             behind: dict[Cut, dict[State, None]] = {}

@@ -82,7 +82,8 @@ class CompiledActions:
         self, state: State, action: str, binding: Sequence[Value]
     ) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
         """The outcomes of an action, each with a record of its choices and stores."""
-        function, note = self._function(action), partial(self._note, action)
+        function = self._function(action)
+        note = partial(self._note, action)
         return _each_choice(lambda choices: function(state, choices, *binding), note)
 
     def _note(self, action: str, trap: Trap) -> None:

@@ -100,7 +100,8 @@ def validate(
     `order` orders events of different nodes. The default is the first of clocks, times and line
     order that all events have. Raises UsageError.
     """
-    limits, log_map = limits or ValidationLimits(), log_map or LogMap()
+    limits = limits or ValidationLimits()
+    log_map = log_map or LogMap()
     require_start(instance)
     events = _current(events, instance)
     told = {one.variable for event in events for one in event.told}
@@ -108,7 +109,9 @@ def validate(
     parts: dict[str, list[LogEvent]] = {} if events else {"": []}
     for event in events:
         parts.setdefault(event.run, []).append(event)
-    used, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
+    used = chosen(events, order)
+    deadline = Deadline(limits.seconds)
+    passed = 0
     unverified: set[str] = set()
     for part in parts.values():
         found = _validate_run(instance, part, log_map, PerNodeEvents(part, used), limits, deadline)

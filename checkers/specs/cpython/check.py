@@ -110,7 +110,9 @@ class _CPythonModelCheck:
     def __init__(
         self, search: CPythonStateSearch, meta: TraceMeta, names: list[str], left: list[str]
     ) -> None:
-        self._search, self._meta, self._left = search, meta, left
+        self._search = search
+        self._meta = meta
+        self._left = left
         self._machine = search.machine
         if self._machine.has_assertions():
             names.append(ASSERTIONS)
@@ -199,7 +201,8 @@ class _CPythonModelCheck:
 
     def _decide(self) -> None:
         """Judge what needs a complete search."""
-        search, verdicts = self._search, self._verdicts
+        search = self._search
+        verdicts = self._verdicts
         claims = {one.name: one for one in search.claims}
         for name in verdicts:
             kind = claims[name].kind if name in claims else PropertyKind.ALWAYS

@@ -101,7 +101,9 @@ class _LivenessCheck:
 
     def __init__(self, search: CPythonStateSearch, claim: PropertyRule) -> None:
         assert search.edges is not None
-        self._search, self._claim, self._edges = search, claim, search.edges
+        self._search = search
+        self._claim = claim
+        self._edges = search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
         self._names_actions = any(rule.actions for rule in self._fairness)
         has_formulas = any(rule.formula for rule in self._fairness)
@@ -133,7 +135,8 @@ class _LivenessCheck:
             return found
         for label in (one for group in groups for one in group):
             if label not in self._obligations:
-                given, whole = dict(label.parameters), (label.action, label.parameters)
+                given = dict(label.parameters)
+                whole = (label.action, label.parameters)
                 self._obligations[label] = frozenset(
                     (one, whole if one.per is None else tuple(map(given.get, one.per)))
                     for one in self._fairness
@@ -165,7 +168,8 @@ class _LivenessCheck:
 
     def answer(self) -> LivenessVerdict:
         """The verdict for all values of the parameters."""
-        search, claim = self._search, self._claim
+        search = self._search
+        claim = self._claim
         for (action, name), one in product(sorted(search.machine.by_identity), self._fairness):
             if action in one.actions and (one.per is None or name in one.per):
                 why = f"{one.name} cannot follow the object {name} of {action} from state to state"
@@ -177,7 +181,8 @@ class _LivenessCheck:
             for at, edges in enumerate(self._edges)
             if edges.leaving or not all(self._is_budget(one.label.action) for one in edges.cut)
         }
-        hidden, asked = not waits and bool(bounds or search.unexpanded), False
+        hidden = not waits and bool(bounds or search.unexpanded)
+        asked = False
         for case in claim.cases:
             unmet = everything - _where(search, claim, claim.function, case)
             asking = _where(search, claim, claim.when, case)
@@ -218,7 +223,8 @@ class _LivenessCheck:
 
     def _begins_in(self, states: Iterable[MachineState | Trap]) -> bool:
         """True if the claim would wait in one of some states that the search has not followed."""
-        claim, is_true = self._claim, self._search.machine.is_true
+        claim = self._claim
+        is_true = self._search.machine.is_true
         try:
             return any(
                 is_true(claim.when, [state], case) and not is_true(claim.function, [state], case)

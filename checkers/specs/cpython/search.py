@@ -96,7 +96,8 @@ class CPythonStateSearch:
         graph: bool = False,
         reduction: Reduction | None = None,
     ) -> None:
-        self.machine, self.limits = machine, limits
+        self.machine = machine
+        self.limits = limits
         self.claims = [one for name, one in machine.rules.claims.items() if name in names]
         self.refinements = [name for name in machine.rules.refinements if name in names]
         self.deadlock = deadlock
@@ -116,7 +117,8 @@ class CPythonStateSearch:
         self.witnesses: dict[str, EvidenceRun] = {}
         self.watch: Callable[[CPythonStateSearch], None] | None = None
         self.on_tick: Callable[[], None] = lambda: None
-        self.deadline, self._next_check = Deadline(limits.seconds), Deadline(_CHECK_EVERY)
+        self.deadline = Deadline(limits.seconds)
+        self._next_check = Deadline(_CHECK_EVERY)
         self._numbers: dict[MachineState | tuple[MachineState, Images], int] = {}
         self._representatives: dict[Hashable, int] = {}
         self._parents: list[int | None] = []
@@ -166,7 +168,8 @@ class CPythonStateSearch:
         if self.watch is not None:
             self.watch(self)
         if self._next_check.is_over:
-            self._next_check, free = Deadline(_CHECK_EVERY), free_memory()
+            self._next_check = Deadline(_CHECK_EVERY)
+            free = free_memory()
             most = limits.memory or 0.8 * self._free
             if free < min(_RESERVE, self._free / 2) or self._free - free > most:
                 raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB", Limit.MEMORY)
@@ -196,11 +199,13 @@ class CPythonStateSearch:
         self.left_out.update(cut.beyond for cut in cuts)
 
     def _expand(self, number: int) -> None:
-        state, edges = self.states[number], OutgoingEdges()
+        state = self.states[number]
+        edges = OutgoingEdges()
         steps = self.machine.steps(state, cuts=edges.cut)
         self.generated += len(steps)
         for step in steps:
-            label, target = step.label, step.target
+            label = step.label
+            target = step.target
             self.coverage[label.action] += 1
             if isinstance(target, Trap):
                 self._fail(EvidenceRun("", "trap", PathToState(number), target, label))
@@ -225,7 +230,8 @@ class CPythonStateSearch:
             self.left_out.update(one.beyond for one in edges.cut)
         if self.edges is not None:
             self.edges.append(edges)
-        stuck, actions = self.deadlock and not steps, self.machine.rules.actions
+        stuck = self.deadlock and not steps
+        actions = self.machine.rules.actions
         if stuck and not (edges.cut and self.machine.steps(state, lifted=actions)):
             self._fail(EvidenceRun("deadlock", "deadlock", PathToState(number)))
 
@@ -326,7 +332,8 @@ class CPythonStateSearch:
 
     def run_along(self, path: PathToState) -> tuple[list[MachineState], list[Label]]:
         """The states of a path, and the labels between them."""
-        steps, at = list(reversed(path.beyond)), path.state
+        steps = list(reversed(path.beyond))
+        at = path.state
         while at is not None:
             steps.append((self._labels[at], self.states[at]))
             at = self._parents[at]

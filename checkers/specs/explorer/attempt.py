@@ -142,7 +142,8 @@ class ExplorationAttempt:
         from .distributed.driver import DistributedStateStore
         from .distributed.shard import PortableLlvmCode
 
-        program, memory = PortableLlvmCode.of(functions, self._code), options.limits.memory_bytes
+        program = PortableLlvmCode.of(functions, self._code)
+        memory = options.limits.memory_bytes
         folder = options.checkpoint.folder if options.checkpoint else None
         return DistributedStateStore(options.team, program, options.workers, memory, folder)
 
@@ -191,7 +192,8 @@ class ExplorationAttempt:
             if reason is not SearchEnd.INTERRUPTED:
                 self.upgrade.settle()
         except StateStoreError as error:
-            reason, self.search.failure = SearchEnd.STORE, self.search.failure or str(error)
+            reason = SearchEnd.STORE
+            self.search.failure = self.search.failure or str(error)
             self.judge.decide(reason)
         return replace(self._result(reason), shortest_runs=runs)
 
@@ -202,7 +204,8 @@ class ExplorationAttempt:
         return ShortestRunFinder(self.upgrade.current, self.search).runs(Deadline(seconds))
 
     def _result(self, reason: SearchEnd) -> CheckResult:
-        verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint
+        verdicts = self.judge.verdicts
+        checkpoint = self.options.checkpoint
         choice = self.options.partial_order
         unskipped = choice.why_not if choice else ""
         return result_of(

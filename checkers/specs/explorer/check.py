@@ -63,8 +63,10 @@ class _Attempts:
         symmetry: bool,
         options: ExplorerOptions,
     ) -> None:
-        self._instance, self._options = instance, options
-        self._properties, self._symmetry = properties, symmetry
+        self._instance = instance
+        self._options = options
+        self._properties = properties
+        self._symmetry = symmetry
         self._choice = options.partial_order
         self._spent = 0.0  # seconds of the choice
         if self._choice is not None and self._choice.is_open:
@@ -101,22 +103,26 @@ class _Attempts:
 
     def result(self) -> CheckResult:
         """Make attempts until one has a result. Raises OutOfCapacity."""
-        compiled, goes_on = self._first_code(), False
+        compiled = self._first_code()
+        goes_on = False
         while True:
             try:
                 outcome = self._attempt(compiled, goes_on=goes_on).run()
             except SymmetryUnsound as doubt:
                 self._doubted.append(doubt.loop)
-                compiled, goes_on = self._first_code(), False
+                compiled = self._first_code()
+                goes_on = False
                 continue
             except OutOfCapacity as short:
-                compiled, goes_on = self._grown(compiled, short), True
+                compiled = self._grown(compiled, short)
+                goes_on = True
                 continue
             if isinstance(outcome, CheckResult):
                 break
             # Narrow code begins anew: a value on its way may not fit even in the first levels.
             goes_on = self._fresh_code is None
-            compiled, self._fresh_code = self._fresh_code or self._following(outcome), None
+            compiled = self._fresh_code or self._following(outcome)
+            self._fresh_code = None
         if self._options.remembered and compiled.native.sites and not outcome.cut_short:
             self._options.remembered.keep(self._instance, compiled.widths)
         return outcome
@@ -148,7 +154,8 @@ class _Attempts:
         from .width_choice import widths_for_stored
 
         assert self._last is not None
-        last, compiled = self._last, self._wider(widths)
+        last = self._last
+        compiled = self._wider(widths)
         layouts = last.compiled.native.codec.layout, compiled.native.codec.layout
         if not _can_go_on(last, compiled) or not loses_room(*layouts):
             return compiled
@@ -199,7 +206,8 @@ class _Attempts:
         return self._marked
 
     def _attempt(self, compiled: CompiledCheck, *, goes_on: bool) -> ExplorationAttempt:
-        options, last = self._options, self._last
+        options = self._options
+        last = self._last
         if options.checkpoint is not None:
             from .checkpoint_identity import fits
 
@@ -233,7 +241,8 @@ class _Attempts:
         from .narrowing.retyping import narrowed
         from .width_choice import first_widths
 
-        self._may_narrow, wide = False, attempt.compiled
+        self._may_narrow = False
+        wide = attempt.compiled
         widths = first_widths(wide, attempt.search, _pilot_states(wide))
         with suppress(SpecErrors, LayoutError):
             layout = StateLayout.of_spec(narrowed(wide.native.spec, widths).ir)

@@ -57,7 +57,8 @@ def fits(
     False if the saved search renamed fewer nodes, which this one has yet to learn (see
     `SymmetryUnsound`). `unskipped` says why partial order reduction was declined, if it was.
     """
-    native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
+    native = compiled.native
+    names = names_of(compiled.properties, compiled.refinements)
     parts = native.codec.layout.parts
     declared = compiled.reduction.ir if compiled.reduction else compiled.instance.ir
     places = [(p.word, p.shift, p.layout.width, p.layout.words) for p in parts.values()]

@@ -77,7 +77,8 @@ class CompiledCheck:
             if symmetry:
                 reduction = SymmetryReduction.of(ir, doubted, any_order=any_order, rules=rules)
                 ir = reduction.ir
-            properties, refinements = ir.properties, ir.refinements
+            properties = ir.properties
+            refinements = ir.refinements
             sites: tuple[str, ...] = ()
             if widths != DECLARED:
                 from .narrowing.retyping import narrowed  # small checks do not pay for it
@@ -139,7 +140,8 @@ class CompiledCheck:
         )
 
     def _step_reads(self) -> tuple[int, int]:
-        spec, parts = self.native.spec, self.native.codec.layout.parts
+        spec = self.native.spec
+        parts = self.native.codec.layout.parts
         checks = [item.predicate for item in spec.properties if item.kind.of_steps]
         checks += [expr for item in spec.refinements for expr in item.mapping]
         read = [parts[name] for name in state_read(tuple(checks))]
@@ -169,10 +171,8 @@ class CompiledCheck:
 
     def has_room_for(self, state: State) -> bool:
         """True if a state fits the widths. That of a step which the search never took may not."""
-        values, universe = (
-            zip(state, self.native.spec.variables, strict=True),
-            self.instance.universe,
-        )
+        values = zip(state, self.native.spec.variables, strict=True)
+        universe = self.instance.universe
         return not self.native.sites or all(is_value(one, v.type, universe) for one, v in values)
 
     def form(self, state: State) -> Words:

@@ -55,7 +55,8 @@ class TraceBuilder:
         abstract = self._abstract(name)
 
         def broken(before: State, target: State) -> bool:
-            first, second = reference.abstract(name, before), reference.abstract(name, target)
+            first = reference.abstract(name, before)
+            second = reference.abstract(name, target)
             if first == second:
                 return False
             return all(step.target != second for step in abstract.successors(first))
@@ -82,7 +83,8 @@ class TraceBuilder:
         if not confirmed.reference.demands(item.name, run.last):
             raise confirmed.disagreement(f"{item.name} has to stay in reach", run.last)
         seen = {run.last}
-        todo, cut = [run.last], False
+        todo = [run.last]
+        cut = False
         while todo and len(seen) < _REACH:
             state = todo.pop()
             cut = cut or any(one.action in item.by for one in confirmed.evaluator.cut(state))
@@ -130,7 +132,9 @@ class TraceBuilder:
         name: str,
         kind: str,
     ) -> Trace:
-        confirmed, run, is_wanted = self._confirmed, self._follow(path), self._stands_for(after)
+        confirmed = self._confirmed
+        run = self._follow(path)
+        is_wanted = self._stands_for(after)
         for step in confirmed.reference.successors(run.last):
             if isinstance(step.target, Trap) or not is_wanted(step.target):
                 continue

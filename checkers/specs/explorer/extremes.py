@@ -40,7 +40,8 @@ _LATEST = 16  # states of a level that are unpacked
 
 def proposed(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
     """Annotations with the bounds of all stored states, by variable or `Record.field`."""
-    scan, shape = _scan(compiled, search.figures.distinct), compiled.instance.shape
+    scan = _scan(compiled, search.figures.distinct)
+    shape = compiled.instance.shape
     for states in search.space.every_state():
         scan.add(states)
         if search.figures.cut:  # states outside the constraint are not stored, but must fit
@@ -62,11 +63,14 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> tuple[
 
     It looks at a sample of the states, so that it can be asked during a search.
     """
-    space, words = search.space, compiled.native.words
-    depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
+    space = search.space
+    words = compiled.native.words
+    depth = len(space.levels)
+    starts = list(accumulate(space.levels, initial=0))
     if not is_deep_enough(depth, search.figures.distinct):
         return ()
-    scan, thirds = _scan(compiled, _PART), []
+    scan = _scan(compiled, _PART)
+    thirds = []
     free = {
         one.name: at
         for at, one in enumerate(compiled.instance.ir.variables)

@@ -59,7 +59,8 @@ def forecast(now: SearchProgress, before: SearchProgress | None = None) -> Searc
     each = max(now.engine_bytes, 1) / max(now.distinct, 1)
 
     def extended(so_far: float, states: int, cost: float) -> SearchForecastRange:
-        least, most = (low - states) * cost, (high - states) * cost
+        least = (low - states) * cost
+        most = (high - states) * cost
         return SearchForecastRange(so_far + least / _DRIFT, so_far + most * _DRIFT)
 
     seconds = extended(now.seconds, done, pace)
@@ -91,12 +92,14 @@ def _rest(levels: Sequence[int]) -> float | None:
     depth = len(levels)
     width = max(2, round(depth * _WINDOW))
     first, middle, size = (math.log(levels[-1 - back * width]) for back in (2, 1, 0))
-    earlier, later = (middle - first) / width, (size - middle) / width
+    earlier = (middle - first) / width
+    later = (size - middle) / width
     at = depth - width / 2  # the depth at which `later` was the growth
     # Growth times depth is the degree of a polynomial. Counters keep theirs, and have no end.
     if later >= 0 and later * at >= _STEADY * earlier * (at - width):
         return None
-    slope, rest = min((later - earlier) / width, 0), 0.0
+    slope = min((later - earlier) / width, 0)
+    rest = 0.0
     for level in range(depth, _FARTHEST * depth):
         size += later + slope * (level + 0.5 - at)
         rest += math.exp(size)

@@ -110,7 +110,8 @@ class JitTierUpgrade:
             self._kernels = None
 
     def _functions(self) -> SpecEntryPoints:
-        made, before = self._made, self._compiled
+        made = self._made
+        before = self._compiled
         native = made.get(id(before.native), before.native)
         abstract = tuple(made.get(id(spec), spec) for spec in before.abstract)
         self._compiled = replace(before, native=native, abstract=abstract)

@@ -52,7 +52,8 @@ def require_symmetry(compiled: CompiledCheck, space: StateStore) -> None:
 
 def _sample(sizes: Sequence[int], chance: random.Random) -> list[int]:
     """Numbers of states, as many of each level as of any other, while it has some."""
-    starts, numbers = list(accumulate(sizes, initial=0)), []
+    starts = list(accumulate(sizes, initial=0))
+    numbers = []
     left = _STATES + min(starts[-1] // _ONE_OF, _MOST)
     # The small levels first: what they cannot give is left to the others.
     order = sorted(range(len(sizes)), key=lambda level: (sizes[level], chance.random()))
@@ -112,7 +113,8 @@ class _SymmetrySpotCheck:
         """Compare the answers of conditions."""
         if function not in self._native.addresses:
             return
-        one, other = self._bits(function, ours), self._bits(function, theirs)
+        one = self._bits(function, ours)
+        other = self._bits(function, theirs)
         if one == other:
             return
         native = self._native
@@ -132,7 +134,8 @@ class _SymmetrySpotCheck:
 
     def _abstract(self, number: int, abstract: NativeSpec, state: bytes) -> object:
         """The abstract state and what follows it, up to renaming; None where there is none."""
-        image, trap = ctypes.create_string_buffer(8 * abstract.words), ctypes.c_int64(0)
+        image = ctypes.create_string_buffer(8 * abstract.words)
+        trap = ctypes.c_int64(0)
         _call(self._native.addresses[f"abstract_{number}"], state, image, ctypes.byref(trap))
         if _has_trapped(trap):
             return None
@@ -152,7 +155,8 @@ class _SymmetrySpotCheck:
                 found.setdefault(step.label.action, []).append(form)
             return {action: sorted(forms) for action, forms in found.items()}
 
-        first, second = by_action(state), by_action(image)
+        first = by_action(state)
+        second = by_action(image)
         for action in self._native.spec.actions:
             if first.get(action.name) != second.get(action.name):
                 return action.name
@@ -212,7 +216,8 @@ def _canonical(native: NativeSpec, state: bytes) -> bytes:
 def _expanded(native: NativeSpec, state: bytes, function: int | None = None) -> list[bytes] | None:
     """A state's successors, or None if a step traps. `function` expands only some actions."""
     expand = function or native.addresses["expand"]
-    coverage, trap = ctypes.create_string_buffer(8 * native.counters), ctypes.c_int64(0)
+    coverage = ctypes.create_string_buffer(8 * native.counters)
+    trap = ctypes.c_int64(0)
     capacity = _CAPACITY
     while True:
         out = ctypes.create_string_buffer(capacity * len(state))

@@ -53,7 +53,8 @@ from .lowering.claims import needs_whole_graph, roles
 from .lowering.equivariance import NOTHING_COMPARED, ComparedUnits, difference_in
 
 N = TypeVar("N")
-_NONE, _ONE = IntType(0, 0), IntType(0, 1)
+_NONE = IntType(0, 0)
+_ONE = IntType(0, 1)
 
 MOST_RENAMINGS = 144
 """Renamings of a state that are compared, at most: those of five nodes, or of four and three."""
@@ -219,7 +220,8 @@ def _named(ir: SpecIR, doubted: Sequence[Doubted]) -> Iterator[tuple[frozenset[s
 
 
 def _obstacle(found: Diagnostic) -> SymmetryObstacle:
-    text, span = f"{found.message}; {found.advice}", found.span
+    text = f"{found.message}; {found.advice}"
+    span = found.span
     return SymmetryObstacle(text, span.file, span.line) if span else SymmetryObstacle(text)
 
 
@@ -254,7 +256,8 @@ def _check(label: str, found: SymmetryBreak) -> Bind:
     names = locals_bound(pair)
     one, *first = _again(pair, names, "one")
     other, *second = _again(pair, names, "other")
-    claim, copy = CommuteCondition(*first), CommuteCondition(*second)
+    claim = CommuteCondition(*first)
+    copy = CommuteCondition(*second)
     excuses = [Apply(BOOL, Op.NOT, (test,)) for test in (*claim.tests, *copy.tests)]
     same = (Apply(BOOL, Op.EQ, both) for both in zip(claim.same, copy.same, strict=True))
     excuses += [Apply(BOOL, Op.NOT, (test,)) for test in same]

@@ -19,7 +19,9 @@ from .narrowing.widths import Widths
 from .threads.memory import address_of
 from .threads.workers import EXPAND, packed
 
-_ROUNDS, _WALKS, _STEPS = 10, 24, 24  # each round walks on from the extreme states so far
+_ROUNDS = 10  # each walks on from the extreme states so far
+_WALKS = 24
+_STEPS = 24
 _SUCCESSORS = 1 << 12  # of a state on a walk, at most
 _CONSTRAINT = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
 
@@ -29,7 +31,8 @@ def first_widths(compiled: CompiledCheck, search: BreadthFirstSearch, states: in
 
     They are the same with any number of workers.
     """
-    native, chance = compiled.native, random.Random(0)
+    native = compiled.native
+    chance = random.Random(0)
     scan = ExtremeStates(native.codec.layout, native.codec.layout.parts, states)
     starts = sorted(initial_states(search.functions.initial, native.words)[0])
     for _ in range(_ROUNDS):
@@ -43,12 +46,14 @@ def first_widths(compiled: CompiledCheck, search: BreadthFirstSearch, states: in
 
 def _walks(code: SpecEntryPoints, origins: list[bytes], chance: random.Random) -> Iterator[bytes]:
     """The successors of the states on a random walk from each origin."""
-    size, trap = 8 * code.words, ctypes.c_int64(0)
+    size = 8 * code.words
+    trap = ctypes.c_int64(0)
     out, counters = (
         ctypes.create_string_buffer(n) for n in (_SUCCESSORS * size, 8 * code.counters)
     )
     results = ctypes.addressof(counters), ctypes.addressof(trap)
-    expand, is_inside = EXPAND(code.expand), code.constraint and _CONSTRAINT(code.constraint)
+    expand = EXPAND(code.expand)
+    is_inside = code.constraint and _CONSTRAINT(code.constraint)
     for state in origins:
         for _ in range(_STEPS):
             trap.value = 0
@@ -67,7 +72,8 @@ def wider_widths(compiled: CompiledCheck, hit: SearchHit) -> Widths:
 
     The reference tells if the trap is one of the spec itself, and which values have to fit.
     """
-    site, widths = compiled.native.sites[-1 - hit.number], compiled.widths
+    site = compiled.native.sites[-1 - hit.number]
+    widths = compiled.widths
     try:
         targets = _targets(compiled, hit)
     except OutOfCapacity as short:

@@ -32,7 +32,8 @@ class _RenewalCycles:
         process = answers.process
         self.hopeless = ~np.isfinite(process.distances(ended, back=True))
         self.ended = ended = ended | self.hopeless
-        on, last = ~ended[process.source], np.flatnonzero(ended)
+        on = ~ended[process.source]
+        last = np.flatnonzero(ended)
         self.process = MarkovProcess(
             np.append(process.source[on], last),
             np.append(process.target[on], np.full(len(last), process.start)),
@@ -50,7 +51,8 @@ class _RenewalCycles:
         """The probability that a run ends in these nodes."""
         if not self.process.is_open and not self.meets(self.ended & ~nodes):
             return MetricValue(1.0, 1.0)
-        answers, rewards = self._answers, (RewardStructure(nodes), RewardStructure(self.ended))
+        answers = self._answers
+        rewards = (RewardStructure(nodes), RewardStructure(self.ended))
         endless = self.process.avoiding(self.ended) if self.process.is_open else self.ended & False
         if not self.meets(endless):
             found = answers.ratio(self.process, *rewards)
@@ -72,7 +74,10 @@ class _MarkovMetricCalculator:
     def __init__(
         self, chain: MarkovChain, process: MarkovProcess, ir: SpecIR, question: MarkovQuery
     ) -> None:
-        self.chain, self.process, self.ir, self.question = chain, process, ir, question
+        self.chain = chain
+        self.process = process
+        self.ir = ir
+        self.question = question
         self.found = MarkovResult(question)
 
     def ratio(
@@ -97,20 +102,23 @@ class _MarkovMetricCalculator:
 
     @cached_property
     def outages(self) -> Outages:
-        asked, chain = self.question, self.chain
+        asked = self.question
+        chain = self.chain
         well = holds(asked, asked.recovery, chain.truth) if asked.recovery else chain.timed | True
         return Outages.of(chain, self.process, well)
 
     def _amounts(self) -> Floats:
         """The number whose mean is asked for, in the states in which the long run spends time."""
-        chain, found = self.chain, np.zeros(self.process.size)
+        chain = self.chain
+        found = np.zeros(self.process.size)
         if self.question.mean:
             states = np.flatnonzero(self.process.lasting & chain.timed)
             found[states] = chain.mover.amounts(self.question.mean, chain.rows[states])
         return found
 
     def _scene(self) -> RewardInputs:
-        chain, (_, nodes, edges, _) = self.chain, self.outages
+        chain = self.chain
+        _, nodes, edges, _ = self.outages
         return RewardInputs(
             self.question,
             list(chain.mover.rates.counters),
@@ -124,7 +132,8 @@ class _MarkovMetricCalculator:
         )
 
     def long_run(self) -> None:
-        chain, found = self.chain, self.found
+        chain = self.chain
+        found = self.found
         if end := boundaries.end_of(chain, self.process, self.ir, found.omissions):
             self._refuse(end)
             return
@@ -151,7 +160,8 @@ class _MarkovMetricCalculator:
                 found.omit(OmissionKind.NO_DURATION, f"--per {unit} also counts {NO_TIME}")
 
     def _refuse(self, end: boundaries.MarkovCutoff) -> None:
-        figures, runs = self.found.figures, _RenewalCycles(self, end.nodes)
+        figures = self.found.figures
+        runs = _RenewalCycles(self, end.nodes)
         how = "can reach"
         if not runs.process.is_open:
             figures["bound_probability"] = chance = runs.probability(end.nodes)
@@ -164,7 +174,9 @@ class _MarkovMetricCalculator:
 
     def percentiles(self) -> None:
         """Outages begin where the failures of the long run lead to."""
-        chain, process, found = self.chain, self.process, self.found
+        chain = self.chain
+        process = self.process
+        found = self.found
         if "recovery_mean" not in found.figures:
             return
         if process.is_open:
@@ -172,7 +184,8 @@ class _MarkovMetricCalculator:
             found.omit(OmissionKind.NO_FIGURE, f"no percentiles, because of {choice}")
             return
         process, nodes, _, well = self.outages
-        strikes, steady = self.outages.begin, process.steady
+        strikes = self.outages.begin
+        steady = process.steady
         start, doubt = (
             sum_at(process.target, one[process.source] * process.rate * strikes, process.size)
             for one in (steady.times, steady.errors)
@@ -187,7 +200,8 @@ class _MarkovMetricCalculator:
             found.omit(OmissionKind.NO_FIGURE, f"no percentiles: {problem}")
 
     def _goal(self) -> Flags:
-        chain, condition = self.chain, self.question.reach
+        chain = self.chain
+        condition = self.question.reach
         goal = holds(self.question, condition, chain.truth).copy()
         goal[chain.start :] = False
         if (passed := fleeting(chain, self.process, goal)).any():
@@ -197,7 +211,10 @@ class _MarkovMetricCalculator:
         return goal
 
     def reach(self) -> None:
-        chain, found, by, goal = self.chain, self.found, self.question.by, self._goal()
+        chain = self.chain
+        found = self.found
+        by = self.question.by
+        goal = self._goal()
         beyond = chain.bound & ~goal
         runs = _RenewalCycles(self, goal | beyond)
         end = boundaries.declared(chain, self.ir, runs.process.reachable & ~goal)
@@ -239,7 +256,8 @@ class _MarkovMetricCalculator:
         beyond: Flags,
         end: boundaries.MarkovCutoff | None,
     ) -> None:
-        chain, found = self.chain, self.found
+        chain = self.chain
+        found = self.found
         if runs.process.is_open:
             raise chain.undecided(runs.process.reachable & ~runs.ended, "--by needs chances for")
         start = (np.arange(len(goal)) == chain.start).astype(float)
@@ -287,7 +305,8 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MarkovQuery) -> MarkovRes
     answers.percentiles()
     found = answers.found
     found.omissions += [] if found.refusals else boundaries.never_striking(chain, ir)
-    found.states, found.symmetric = chain.start, chain.mover.stepper.symmetric
+    found.states = chain.start
+    found.symmetric = chain.mover.stepper.symmetric
     found.transitions = int((chain.source != chain.start).sum())
     name = found.headline
     if question.sensitivity and name and (usual := found.figures[name].high):

@@ -60,7 +60,8 @@ def has_budget(action: Action) -> bool:
 
 def dying(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> list[tuple[Action, Flags]]:
     """The actions that happen only for a while, each with the lasting parts that lack it."""
-    effects, found = chain.mover.effects.items, []
+    effects = chain.mover.effects.items
+    found = []
     moving = (chain.source != chain.target) & process.reachable[chain.source]
     early = {one.action for one in chain.effects(moving & ~process.lasting[chain.source])}
     for action in sorted(ir.actions, key=lambda one: not one.kind.is_fault):
@@ -89,7 +90,8 @@ def end_of(
     if len(process.closed(process.reachable)) > 1:
         raise _several_parts(chain, process)
     names = " or ".join(action.name for action, _ in dead)
-    late, ever = chain.truth[process.lasting], chain.truth[: chain.start]
+    late = chain.truth[process.lasting]
+    ever = chain.truth[: chain.start]
     frozen = (late.all(axis=0) & ~ever.all(axis=0)) | (~late.any(axis=0) & ever.any(axis=0))
     if not process.lasting[chain.source].any():
         text = f"a state without steps, where it stops ({_state(chain, process.lasting)})"
@@ -146,7 +148,8 @@ def never_striking(chain: MarkovChain, ir: SpecIR) -> list[Omission]:
 
 
 def _idle_faults(chain: MarkovChain, ir: SpecIR) -> Iterator[Action]:
-    rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
+    rates = chain.mover.rates
+    happen = {one.action for one in chain.effects(chain.effect >= 0)}
     for action in ir.actions:
         has_rate = not rates.is_start_up(action) and any(r.value for r in rates.of_action(action))
         if action.kind.is_fault and action.name not in happen and has_rate:
@@ -183,16 +186,19 @@ def _changes(chain: MarkovChain, nodes: Flags, among: set[int]) -> Iterator[tupl
 
     Steps are taken anew, since symmetry renames the stored states.
     """
-    states, mover = np.flatnonzero((nodes & ~chain.bound)[: chain.start]), chain.mover
+    states = np.flatnonzero((nodes & ~chain.bound)[: chain.start])
+    mover = chain.mover
     states = np.random.default_rng(0).permutation(states)
     for begin in range(0, len(states) * bool(among), _BATCH):
         clock.check_deadline()
         rows = chain.rows[states[begin : begin + _BATCH]]
-        moves, before = mover(rows), list(map(mover.stepper.state, rows))
+        moves = mover(rows)
+        before = list(map(mover.stepper.state, rows))
         for source, effect, row in zip(moves.source, moves.effect, moves.rows, strict=True):
             if not among:
                 return
-            after, action = mover.stepper.state(row), mover.effects.items[effect].action
+            after = mover.stepper.state(row)
+            action = mover.effects.items[effect].action
             yield from [(action, at) for at in among if before[source][at] != after[at]]
 
 
@@ -210,10 +216,13 @@ def _used_up(
     It shows as a variable that the action changes only for a while: a number, a variable in a
     guard, or any other if the fault strikes in states that behave like none of the long run.
     """
-    stepper, living = chain.mover.stepper, _living(chain, process)
+    stepper = chain.mover.stepper
+    living = _living(chain, process)
     first = stepper.state(chain.rows[0])
     late = stepper.state(chain.rows[np.flatnonzero(process.lasting & ~chain.bound)[0]])
-    suspects, others, unread = set(), set(), not stepper.instance.compiled
+    suspects = set()
+    others = set()
+    unread = not stepper.instance.compiled
     for action in actions:
         if action.name in living and not chain.mover.rates.is_start_up(action):
             guarded = state_read(tuple(find(action.body, Require)))
@@ -253,7 +262,8 @@ def _state(chain: MarkovChain, nodes: Flags) -> str:
 
 
 def _several_parts(chain: MarkovChain, process: MarkovProcess) -> FileError:
-    rates, parts = chain.mover.rates, process.closed(process.reachable)
+    rates = chain.mover.rates
+    parts = process.closed(process.reachable)
     meaning = "so the long run depends on which one a run enters"
     lines = [f"{rates.file}: the chain has {len(parts):,} parts that are never left, {meaning}"]
     for part in parts[:3]:

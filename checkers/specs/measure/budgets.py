@@ -44,10 +44,12 @@ def behaviours(chain: MarkovChain, edges: Flags, seen: Flags) -> Ints:
     `seen` has a row of visible facts for each node.
     """
     edges = edges & (chain.source != chain.target)
-    source, target = chain.source[edges], chain.target[edges]
+    source = chain.source[edges]
+    target = chain.target[edges]
     steps = _mixed(_mixed(chain.effect[edges] + 1) + chain.weight[edges].view(np.uint64))
     facts = np.column_stack([seen, chain.timed, chain.bound])
-    classes, count = facts @ 2 ** np.arange(facts.shape[1]), 0
+    classes = facts @ 2 ** np.arange(facts.shape[1])
+    count = 0
     while True:
         clock.check_deadline()
         signature = _mixed(classes)

@@ -93,7 +93,8 @@ class _MarkovChainBuilder:
     """Collects edges. Until all states are counted, the node behind them at `k` is `-1 - k`."""
 
     def __init__(self, mover: RateAssigner) -> None:
-        self.mover, self.stepper = mover, mover.stepper
+        self.mover = mover
+        self.stepper = mover.stepper
         self.numbering = RowNumbering()
         self.rows: list[Rows] = []
         self.flags: list[tuple[Flags, Flags, Flags]] = []  # inside, instant, truth
@@ -150,7 +151,8 @@ class _MarkovChainBuilder:
             source[at] = nodes[node]
 
     def chain(self) -> MarkovChain:
-        states, further = len(self.numbering), len(self.origin)
+        states = len(self.numbering)
+        further = len(self.origin)
         inside, instant, truth = map(np.concatenate, zip(*self.flags, strict=True))
         source, target, effect, weight = map(np.concatenate, zip(*self.edges, strict=True))
         self.edges.clear()
@@ -192,7 +194,9 @@ def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
         taken = max(1, int(np.searchsorted(np.cumsum(list(map(len, waiting))), _BATCH, "right")))
         rows = np.concatenate(waiting[:taken])
         builder.expand(rows, done)
-        done, batches, edges = done + len(rows), batches + taken, edges + len(builder.edges[-1][0])
+        done = done + len(rows)
+        batches = batches + taken
+        edges = edges + len(builder.edges[-1][0])
         if len(builder.numbering) > most or edges > _EDGES_A_STATE * max(most, 10**6):
             raise LimitReached("the graph is too large to store", Limit.STATES)
     mover.require_all_used()
@@ -201,7 +205,8 @@ def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
 
 def _follows_every_step(mover: RateAssigner) -> bool:
     """True if the chain has all states that the explorer's search finds."""
-    rates, actions = mover.rates, mover.stepper.instance.ir.actions
+    rates = mover.rates
+    actions = mover.stepper.instance.ir.actions
     timed = all(0 < rule.value < INSTANT for one in actions for rule in rates.of_action(one))
     timed = timed and not rates.methods
     return timed and not any(rule.tables != ({},) * len(rule.tables) for rule in rates.choices)

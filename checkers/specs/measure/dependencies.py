@@ -26,8 +26,10 @@ MEASURED = "measured"
 """As an availability: the share that was measured on the model."""
 LISTED = 50
 _KEYS = ("needs", "at_least", "availability", "fails", "repair")
-_MOST_PARTS, _MOST_NODES = 300, 500_000
-_UP, _DOWN = 0, 1
+_MOST_PARTS = 300
+_MOST_NODES = 500_000
+_UP = 0
+_DOWN = 1
 
 
 @dataclass(frozen=True)
@@ -125,7 +127,8 @@ class AvailabilityDiagram:
     def _whole(self, top: str, measured: MetricValue) -> TopServiceAvailability:
         # A part comes right after those that it needs, which keeps the diagram small.
         names = list(networkx.dfs_postorder_nodes(self._graph, top))
-        diagram, down = _FailureDecisionDiagram(), dict[str, int]()
+        diagram = _FailureDecisionDiagram()
+        down = dict[str, int]()
         for number, name in enumerate(names):
             part = self.parts[name]
             lost = len(part.needs) - part.at_least + 1
@@ -137,7 +140,8 @@ class AvailabilityDiagram:
         def chance(given: float) -> float:
             return diagram.chance(down[top], [given if one is None else one for one in shares])
 
-        low, high = chance(measured.low) * (1 - 1e-12), chance(measured.high) * (1 + 1e-12)
+        low = chance(measured.low) * (1 - 1e-12)
+        high = chance(measured.high) * (1 + 1e-12)
         figure = MetricValue(low, min(high, 1))
         if None in shares:
             estimate = None if measured.estimate is None else chance(measured.estimate)

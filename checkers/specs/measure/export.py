@@ -22,7 +22,8 @@ class _ExportedMarkovChain:
     """A chain of timed states alone. A counter is a reward for each second in a state."""
 
     def __init__(self, chain: MarkovChain, question: MarkovQuery) -> None:
-        process, counters = chain.process(), chain.mover.rates.counters
+        process = chain.process()
+        counters = chain.mover.rates.counters
         require_time_passes(chain, process)
         passing = ~chain.timed
         passing[chain.start] = False
@@ -42,7 +43,8 @@ class _ExportedMarkovChain:
         self.rewards = dict(zip(map(_name, counters), rewards[kept].T.tolist(), strict=True))
         if question.mean:
             states = nodes[kept]
-            amounts, known = np.zeros(len(states)), ~chain.bound[states]
+            amounts = np.zeros(len(states))
+            known = ~chain.bound[states]
             amounts[known] = chain.mover.amounts(question.mean, chain.rows[states[known]])
             self.rewards[_name(f"mean_{question.mean}")] = amounts.tolist()
         first = chain.target[chain.source == chain.start]
@@ -59,7 +61,9 @@ class _ExportedMarkovChain:
     def rows(self) -> Iterator[list[tuple[int, float]]]:
         """The edges of each state. Both tools want a loop in a state that has none."""
         rates = self.rates
-        first, target, rate = rates.indptr.tolist(), rates.indices.tolist(), rates.data.tolist()
+        first = rates.indptr.tolist()
+        target = rates.indices.tolist()
+        rate = rates.data.tolist()
         for state in range(len(first) - 1):
             at = slice(first[state], first[state + 1])
             yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]

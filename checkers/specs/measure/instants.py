@@ -29,7 +29,8 @@ class Outages(NamedTuple):
     @classmethod
     def of(cls, chain: MarkovChain, process: MarkovProcess, well: Flags) -> Outages:
         """The outages of a condition. Without an instant step that changes it, nothing is added."""
-        nodes, edges = np.arange(process.size), np.arange(len(chain.source))
+        nodes = np.arange(process.size)
+        edges = np.arange(len(chain.source))
         passing = ~chain.timed[chain.source] & (chain.source != chain.start)
         if not (passing & (well[chain.source] != well[chain.target])).any():
             return cls(process, nodes, edges, well)
@@ -37,10 +38,13 @@ class Outages(NamedTuple):
         unwell = nodes.copy()
         unwell[twice] = process.size + np.arange(len(twice))
         well = np.append(well | ~chain.timed, np.zeros(len(twice), bool))
-        nodes, edges = np.append(nodes, twice), np.append(edges, edges[passing])
-        source, target = np.append(chain.source, unwell[chain.source[passing]]), chain.target[edges]
+        nodes = np.append(nodes, twice)
+        edges = np.append(edges, edges[passing])
+        source = np.append(chain.source, unwell[chain.source[passing]])
+        target = chain.target[edges]
         target = np.where(well[source], target, unwell[target])
-        rate, decides = process.rate[edges], process.decides[nodes]
+        rate = process.rate[edges]
+        decides = process.decides[nodes]
         return cls(MarkovProcess(source, target, rate, decides, chain.start), nodes, edges, well)
 
     @property

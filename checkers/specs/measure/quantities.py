@@ -56,7 +56,8 @@ def number_of(instance: Instance, name: str) -> Callable[[State], float]:
                 return float(value)
             problem = f"must be a number from 0 to {_LARGEST:g}, not {abridged(repr(value), 60)}"
         except Trapped as trapped:
-            problem, place = f"has no value: {trapped.trap.message}", trapped.trap.place
+            problem = f"has no value: {trapped.trap.message}"
+            place = trapped.trap.place
         where = state_text(instance, state)
         raise FailingSpec(f"{name} of {instance.name} {problem} ({where})", place)
 
@@ -71,7 +72,8 @@ class MessageCopies:
     """
 
     def __init__(self, instance: Instance, first: State) -> None:
-        ir, self._compiled = instance.ir, instance.compiled
+        ir = instance.ir
+        self._compiled = instance.compiled
         moving = [one for one in ir.actions if one.kind in _OF_MESSAGES]
         self._names = [one.name for one in ir.variables]
         self._like_bags = {name for one in moving for name in _used_as_bags(one)}
@@ -111,7 +113,8 @@ class MessageCopies:
 
     def count(self, label: Label, before: State, after: State) -> int:
         """The copies of the message that a step takes, doubles, or reads from the network."""
-        old, new = self._certain(before), self._certain(after)
+        old = self._certain(before)
+        new = self._certain(after)
         change = {key: new.get(key, 0) - count for key, count in old.items()}
         named = [key for key in old if any(key[-1] == value for _, value in label.parameters)]
         found = [key for key in named if change[key] == -1]
@@ -171,7 +174,8 @@ def _collections(
         inside = list(record_fields(value))
     elif isinstance(value, tuple):
         yield from [(place, Counter(value))] if loosely else ()
-        inside, loosely = list(enumerate(value)), False
+        inside = list(enumerate(value))
+        loosely = False
     else:
         return
     for key, inner in inside:

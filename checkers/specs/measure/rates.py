@@ -20,9 +20,12 @@ from quorate.traces.formatting import is_record, record_fields, record_name
 
 from . import units
 
-INSTANT, NEVER = math.inf, 0.0
-START, RACE = "start", "instant"
-"""Keys of `[choices]`: among the initial states, and among instant steps."""
+INSTANT = math.inf
+NEVER = 0.0
+
+# Keys of `[choices]`: among the initial states, and among instant steps.
+START = "start"
+RACE = "instant"
 
 _KINDS = {kind.value: kind for kind in Kind} | {"action": Kind.INTERNAL}
 _SELECTOR = re.compile(r"\s*([\w.]+)\s*(?:\((.*)\)\s*)?")
@@ -202,7 +205,8 @@ def rate_rule(entry: TomlEntry) -> RateRule:
     """An entry of `[rates]`. Raises FileError."""
     if isinstance(entry.value, dict):
         raise entry.error(f'write one entry for each case, such as "{entry.key}(server1)" = "2 h"')
-    rule, text = RateRule.of(entry), " ".join(str(entry.value).split())
+    rule = RateRule.of(entry)
+    text = " ".join(str(entry.value).split())
     if text in (special := {"instant": INSTANT, "never": NEVER}):
         return replace(rule, value=special[text])
     found = _OF_STATE.fullmatch(text)

@@ -45,7 +45,8 @@ class RewardInputs:
 
     def ratios(self) -> Iterator[tuple[str, RewardStructure, RewardStructure]]:
         """The name, numerator and denominator of each figure."""
-        question, time = self.question, RewardStructure(self.timed)
+        question = self.question
+        time = RewardStructure(self.timed)
         if question.share:
             yield "share", self.time(question.share, True), time
             yield "unavailability", self.time(question.share, False), time

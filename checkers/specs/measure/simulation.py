@@ -39,7 +39,8 @@ from .transitions import RateAssigner, RatedTransitions
 
 _TAIL = (1 - CONFIDENCE) / 2
 _PRECISION = 0.01  # the half width of an interval, for its value, at which a simulation ends
-_MOST_STEPS, _MOST_RUNS = 5_000_000, 100_000
+_MOST_STEPS = 5_000_000
+_MOST_RUNS = 100_000
 _EVENTS = 100  # of a kind, below which the spread of the runs says too little
 _EVENT_PASSES = 25_000  # through a goal that never lasts, after which it is taken for an event
 _KINDS = 8  # of moves with one effect
@@ -62,7 +63,9 @@ class _MonteCarloRuns:
     """The states of some runs."""
 
     def __init__(self, mover: RateAssigner, count: int, random: np.random.Generator) -> None:
-        self.mover, self.random, initial = mover, random, mover.stepper.initial()
+        self.mover = mover
+        self.random = random
+        initial = mover.stepper.initial()
         if len(np.unique(mover.stepper.canonical(initial), axis=0)) > 1:
             self._require(mover.rates.is_uniform(START), START, [])
         self.rows = initial[random.integers(len(initial), size=count)]
@@ -87,10 +90,12 @@ class _MonteCarloRuns:
 
     def step(self) -> _MonteCarloSteps:
         """Move all runs on."""
-        mover, count = self.mover, len(self.rows)
+        mover = self.mover
+        count = len(self.rows)
         moves = mover(self.rows)
         self._require_chances(moves)
-        effects, rules = mover.effects.items, mover.rates.rates
+        effects = mover.effects.items
+        rules = mover.rates.rates
         rates = np.array([rules[one.rule].value if one.rule >= 0 else 0 for one in effects])
         weight = moves.weight / np.where(moves.open, np.bincount(moves.group)[moves.group], 1)
         rate = weight * moves.speed * np.where(moves.instant, 1, rates[moves.effect])
@@ -101,10 +106,13 @@ class _MonteCarloRuns:
         chosen = np.searchsorted(scale, np.arange(len(going)) + self.random.random(len(going)))
         last = np.searchsorted(moves.source, going, "right") - 1
         chosen = np.clip(chosen, np.searchsorted(moves.source, going), last)
-        time, effect = np.full(count, np.inf), np.zeros(count, int)
+        time = np.full(count, np.inf)
+        effect = np.zeros(count, int)
         time[going] = self.random.exponential(1 / total[going]) * ~moves.instant[chosen]
-        effect[going], self.rows[going] = moves.effect[chosen], moves.rows[chosen]
-        before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
+        effect[going] = moves.effect[chosen]
+        self.rows[going] = moves.rows[chosen]
+        before = self.truth
+        inside, self.truth = mover.stepper.judged(self.rows)
         cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
         kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
         ends = total == 0, cut | ~inside
@@ -112,7 +120,8 @@ class _MonteCarloRuns:
 
     def passing(self, among: Flags) -> Flags:
         """The runs, among some, that are in a state with an instant step."""
-        found, at = np.zeros(len(among), bool), np.flatnonzero(among)
+        found = np.zeros(len(among), bool)
+        at = np.flatnonzero(among)
         if len(at) and any(one.value == INSTANT for one in self.mover.rates.rates):
             moves = self.mover(self.rows[at])
             found[at[moves.source[moves.instant]]] = True
@@ -120,7 +129,8 @@ class _MonteCarloRuns:
 
     def keep(self, which: Flags) -> None:
         """End all other runs."""
-        self.rows, self.truth = self.rows[which], self.truth[which]
+        self.rows = self.rows[which]
+        self.truth = self.truth[which]
 
 
 @dataclass
@@ -140,7 +150,8 @@ class _MonteCarloTotals:
 
 
 def _ratio(gain: Floats, per: Floats) -> MetricValue:
-    value, count = float(gain.sum() / per.sum()), len(gain)
+    value = float(gain.sum() / per.sum())
+    count = len(gain)
     error = (gain - value * per).std(ddof=1) / per.mean() / math.sqrt(count)
     width = float(special.stdtrit(count - 1, 1 - _TAIL) * error)
     return MetricValue(max(value - width, 0), value + width, InexactReason.SAMPLING, value)
@@ -201,8 +212,11 @@ class _CannotEstimate(Exception):
 
 class _MonteCarloEstimator:
     def __init__(self, mover: RateAssigner, ir: SpecIR, question: MarkovQuery, seed: int) -> None:
-        self.mover, self.ir, self.question = mover, ir, question
-        self.random, self.found = np.random.default_rng(seed), MarkovResult(question)
+        self.mover = mover
+        self.ir = ir
+        self.question = question
+        self.random = np.random.default_rng(seed)
+        self.found = MarkovResult(question)
         compiled = mover.stepper.instance.compiled
         self.count, self.budget = (256, _MOST_STEPS) if compiled else (48, _MOST_STEPS // 20)
         self.steps = 0
@@ -217,7 +231,9 @@ class _MonteCarloEstimator:
         return runs.step()
 
     def _period(self, runs: _MonteCarloRuns, steps: int, down: Floats) -> _MonteCarloTotals:
-        period, question, effects = _MonteCarloTotals(), self.question, self.mover.effects.items
+        period = _MonteCarloTotals()
+        question = self.question
+        effects = self.mover.effects.items
         counters = list(self.mover.rates.counters)
         for _ in range(steps):
             rows = runs.rows.copy()
@@ -229,12 +245,15 @@ class _MonteCarloEstimator:
                 end = bound_text(self.ir, effect.action) if effect.cut else "the constraint"
                 raise _CannotEstimate(f"a run has reached {end}")
             costs = np.array([one.costs or [0] * len(counters) for one in effects])[taken.effect]
-            timed, was, amounts = taken.time > 0, self.well, np.zeros(len(rows))
+            timed = taken.time > 0
+            was = self.well
+            amounts = np.zeros(len(rows))
             if question.recovery:
                 self.well = np.where(timed, holds(question, question.recovery, taken.before), was)
             if question.mean:
                 amounts[timed] = self.mover.amounts(question.mean, rows[timed])
-            truths, more = (taken.before, taken.before, runs.truth), (was & ~self.well, amounts)
+            truths = (taken.before, taken.before, runs.truth)
+            more = (was & ~self.well, amounts)
             scene = RewardInputs(question, counters, timed, *truths, costs.T.__getitem__, *more)
             for name, *both in scene.ratios():
                 earned = np.array([taken.time * one.nodes + one.edges for one in both])
@@ -255,9 +274,12 @@ class _MonteCarloEstimator:
 
     def _doubt(self, before: _MonteCarloTotals, last: _MonteCarloTotals, steps: int) -> str:
         """The reason not to trust the figures of the last period, if there is one."""
-        effects, figures, earlier = self.mover.effects.items, last.figures(), before.figures()
+        effects = self.mover.effects.items
+        figures = last.figures()
+        earlier = before.figures()
         for kind, possible in last.possible.items():
-            name, taken = effects[kind // _KINDS].action, last.taken[kind]
+            name = effects[kind // _KINDS].action
+            taken = last.taken[kind]
             if possible > steps / 10 and taken < _EVENTS:
                 name = "a choice of " * bool(kind % _KINDS) + name
                 return f"{name} is too rare beside the other steps: it happened {taken} times"
@@ -275,11 +297,15 @@ class _MonteCarloEstimator:
         return ""
 
     def long_run(self) -> None:
-        runs, down = _MonteCarloRuns(self.mover, self.count, self.random), np.zeros(self.count)
-        length, doubt, last = 50, "the time limit was reached", _MonteCarloTotals()
+        runs = _MonteCarloRuns(self.mover, self.count, self.random)
+        down = np.zeros(self.count)
+        length = 50
+        doubt = "the time limit was reached"
+        last = _MonteCarloTotals()
         with Limit.TIME.suppressed():
             while 2 * length * self.count <= self.budget:
-                before, last = last, self._period(runs, length, down)
+                before = last
+                last = self._period(runs, length, down)
                 effects = self.mover.effects.items
                 self.seen |= {effects[kind // _KINDS].action for kind in +last.possible}
                 doubt = self._doubt(before, last, length * self.count)
@@ -296,7 +322,8 @@ class _MonteCarloEstimator:
     def _percentiles(self, outages: Floats, owners: Ints) -> None:
         """The outages of one run may be alike, so the spread is that of the runs."""
         order = np.argsort(outages)
-        outages, owners = outages[order], owners[order]
+        outages = outages[order]
+        owners = owners[order]
         for percent in PERCENTILES:
             middle = len(outages) * percent / 100
             both = owners[: int(middle)], owners
@@ -326,7 +353,9 @@ class _MonteCarloEstimator:
     def _arrivals(self, count: int, most: int, *, event: bool) -> tuple[Floats, int]:
         """The time at which each run arrives, and the number of runs that end at a bound."""
         by = self.question.by or math.inf
-        runs, times, lost = _MonteCarloRuns(self.mover, count, self.random), np.zeros(count), 0
+        runs = _MonteCarloRuns(self.mover, count, self.random)
+        times = np.zeros(count)
+        lost = 0
         there = self._there(runs, np.zeros(count, bool), event=event)
         going = np.flatnonzero(~there)
         runs.keep(~there)
@@ -337,7 +366,8 @@ class _MonteCarloEstimator:
             self.steps += max(self.count - len(going), 0)  # few runs take as long as many
             taken = self._step(runs)
             times[going] += taken.time
-            there, late = self._there(runs, taken.beyond, event=event), times[going] > by
+            there = self._there(runs, taken.beyond, event=event)
+            late = times[going] > by
             self.strikes.add(going, taken, ~there & ~late & ~taken.beyond)
             lost += int((taken.beyond & ~there & ~late).sum())
             failed = late | taken.stuck | (taken.beyond & ~there)
@@ -348,12 +378,15 @@ class _MonteCarloEstimator:
 
     def _batches(self, *, event: bool) -> tuple[Floats, int]:
         """Only whole batches count, since the runs that end first are not typical."""
-        times, lost, most = np.zeros(0), 0, self.steps + self.budget
+        times = np.zeros(0)
+        lost = 0
+        most = self.steps + self.budget
         with Limit.TIME.suppressed(), Limit.STEPS.suppressed():
             while len(times) < _MOST_RUNS and (event or not self._seems_event(_EVENT_PASSES)):
                 count = min(max(len(times), self.count), 16 * self.count)
                 more, cut = self._arrivals(count, most, event=event)
-                times, lost = np.append(times, more), lost + cut
+                times = np.append(times, more)
+                lost = lost + cut
         return times, lost
 
     def reach(self) -> None:
@@ -364,7 +397,8 @@ class _MonteCarloEstimator:
             self.found.omissions.append(without_duration(self.question.reach, counted=event))
         if not len(times):
             raise _CannotEstimate("the runs take too many steps")
-        hits, figures = int(np.isfinite(times).sum()), self.found.figures
+        hits = int(np.isfinite(times).sum())
+        figures = self.found.figures
         if (spent := self.strikes.spent()) and not hits:
             advice = f"write a budget with `within`; {PERMANENT}"
             raise _CannotEstimate(f"no run arrives, and {spent[0]} stops happening ({advice})")

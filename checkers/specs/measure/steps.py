@@ -69,7 +69,8 @@ class RowNumbering:
         known = len(self)
         keys = np.ascontiguousarray(rows).view(f"V{8 * rows.shape[1]}").ravel().tolist()
         numbers = np.fromiter(map(self._numbers.__getitem__, keys), np.int32, len(keys))
-        new, unknown = np.empty((len(self) - known, rows.shape[1]), np.uint64), numbers >= known
+        new = np.empty((len(self) - known, rows.shape[1]), np.uint64)
+        unknown = numbers >= known
         new[numbers[unknown] - known] = rows[unknown]
         return numbers, new
 
@@ -100,10 +101,12 @@ class BatchStepper:
     symmetric = False
 
     def __init__(self, instance: Instance, rates: RateTables, methods: Sequence[str]) -> None:
-        self.instance, self.methods = instance, tuple(methods)
+        self.instance = instance
+        self.methods = tuple(methods)
         self.steps = FirstSeenNumbering[StepDescription]()
         self._semantics = semantics_of(instance.ir, instance.universe)
-        self._states, self._starts = FirstSeenNumbering[State](), self._semantics.initial_states()
+        self._states = FirstSeenNumbering[State]()
+        self._starts = self._semantics.initial_states()
         first = next((one for one in self._starts if not isinstance(one, Trap)), ())
         self.copies = MessageCopies(instance, first)
         conditional = [one for one in rates.rules if one.conditions]
@@ -142,7 +145,8 @@ class BatchStepper:
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:
         """For each state, True inside the constraint; and the value of each method."""
-        semantics, states = self._semantics, list(map(self.state, rows))
+        semantics = self._semantics
+        states = list(map(self.state, rows))
         try:
             inside = [semantics.allowed(one) for one in states]
             truth = [[semantics.holds(name, one) for name in self.methods] for one in states]
@@ -203,7 +207,8 @@ class NativeBatchStepper(BatchStepper):
         if self._detailed:
             self._labelled = LabelledStepper.of(replace(instance, ir=native.spec), self._detailed)
         self._stepping = self._labelled.native if self._labelled else native
-        self._notes, self._noted_steps = RowNumbering(), list[int]()
+        self._notes = RowNumbering()
+        self._noted_steps = list[int]()
 
     def state(self, row: Rows) -> State:
         """See `BatchStepper`."""
@@ -234,7 +239,8 @@ class NativeBatchStepper(BatchStepper):
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:
         """See `BatchStepper`."""
-        trap, native = ctypes.c_int64(0), self._native
+        trap = ctypes.c_int64(0)
+        native = self._native
         on_trap = itertools.repeat(ctypes.addressof(trap))
         inside = np.ones(len(rows), bool)
         if "constraint" in native.addresses:
@@ -271,7 +277,8 @@ class NativeBatchStepper(BatchStepper):
                 steps = np.full(len(source), step)
                 found = _joined(found, SuccessorBatch(source, steps, cuts[source], rows[source]))
         if slow.any():
-            again, kept = super().__call__(rows[slow]), ~slow[found.source]
+            again = super().__call__(rows[slow])
+            kept = ~slow[found.source]
             again = again._replace(source=np.flatnonzero(slow)[again.source])
             found = _joined(SuccessorBatch._make(one[kept] for one in found), again)
         return found
@@ -279,7 +286,8 @@ class NativeBatchStepper(BatchStepper):
     def _trapped(self, rows: Rows) -> SuccessorBatch:
         if len(rows) > 1:
             half = len(rows) // 2
-            first, second = self(rows[:half]), self(rows[half:])
+            first = self(rows[:half])
+            second = self(rows[half:])
             return _joined(first, second._replace(source=second.source + half))
         found = super().__call__(rows)
         if not any(self.steps.items[one].trap for one in found.step):
@@ -294,9 +302,11 @@ class NativeBatchStepper(BatchStepper):
         begins[ends] = True
         first = np.flatnonzero(begins)
         source, action = np.divmod(np.searchsorted(ends, first[:-1], "right"), counts.shape[1])
-        targets, words = targets[first[:-1]], self._native.words
+        targets = targets[first[:-1]]
+        words = self._native.words
         plain = [self.steps(StepDescription(Label(one.name, one.kind))) for one in self._actions]
-        step, noted = np.array(plain, np.int32)[action], self._noted[action]
+        step = np.array(plain, np.int32)[action]
+        noted = self._noted[action]
         if self._labelled and noted.any():
             notes = np.column_stack([action[noted].astype(np.uint64), targets[noted, words:]])
             numbers, new = self._notes(notes)

@@ -67,7 +67,9 @@ class RateAssigner:
         rates: RateTables,
         numbers: Mapping[str, Callable[[State], float]] | None = None,
     ) -> None:
-        self.stepper, self.rates, self._numbers = stepper, rates, numbers or {}
+        self.stepper = stepper
+        self.rates = rates
+        self._numbers = numbers or {}
         self._amounts: dict[tuple[str, bytes], float] = {}
         self.effects = FirstSeenNumbering[RateAndCosts]()
         self._bindings = FirstSeenNumbering[Label]()
@@ -89,22 +91,29 @@ class RateAssigner:
         kept = np.flatnonzero((rate != 0) & (hurried[source] == (rate == INSTANT)))
         kept = kept[np.argsort(source[kept], kind="stable")]
         speed = self._of_methods(rows, source[kept], step[kept])
-        kept, speed = kept[speed > 0], speed[speed > 0]
-        source, step, weight = source[kept], step[kept], copies[kept].astype(float)
+        kept = kept[speed > 0]
+        speed = speed[speed > 0]
+        source = source[kept]
+        step = step[kept]
+        weight = copies[kept].astype(float)
         for number in np.flatnonzero(np.bincount(step)).tolist():
             self._require_possible(number)
-        binding, choice = self._known["binding"][step], self._known["choice"][step]
+        binding = self._known["binding"][step]
+        choice = self._known["choice"][step]
         begins = binding < 0
         begins[1:] |= (source[1:] != source[:-1]) | (binding[1:] != binding[:-1])
         begins[:1] = True
         weight[binding >= 0] = 1
         first = np.append(np.flatnonzero(begins), len(step))
         weighed = choice[first[:-1]] >= 0
-        starts, ends = first[:-1][weighed].tolist(), first[1:][weighed].tolist()
+        starts = first[:-1][weighed].tolist()
+        ends = first[1:][weighed].tolist()
         for begin, end in zip(starts, ends, strict=True):
             weight[begin:end] = self._chances_of(step[begin:end])
-        effect, is_open = self._known["effect"][step], (binding >= 0) & (choice < 0)
-        group, instant = np.cumsum(begins) - 1, hurried[source]
+        effect = self._known["effect"][step]
+        is_open = (binding >= 0) & (choice < 0)
+        group = np.cumsum(begins) - 1
+        instant = hurried[source]
         targets = targets[kept]
         if self.stepper.copies.actions and len(step):
             equal = self._of_copies(rows, source, step, targets)
@@ -140,7 +149,9 @@ class RateAssigner:
 
     def _of_copies(self, rows: Rows, source: Ints, step: Ints, targets: Rows) -> Floats:
         """For each step, the number of equal messages that it stands for."""
-        stepper, copies, found = self.stepper, self.stepper.copies, np.ones(len(step))
+        stepper = self.stepper
+        copies = self.stepper.copies
+        found = np.ones(len(step))
         rows, places = np.unique(rows, axis=0, return_inverse=True)  # simulated runs often meet
         source = places.reshape(-1)[source]
         before = [stepper.state(row) for row in rows]
@@ -161,7 +172,8 @@ class RateAssigner:
         return next((at for at, one in enumerate(rules) if found and one is found[0]), -1)
 
     def _learned(self, step: StepDescription) -> tuple[int, float, int, int]:
-        label, rates = step.label, self.rates
+        label = step.label
+        rates = self.rates
         self._facts.setdefault(label.action, set()).update(
             f"{name}={word}" for one in label.parameters for name, word in facts(*one) if name
         )
@@ -176,9 +188,11 @@ class RateAssigner:
         return effect, rate, binding, self._rule(rates.choices, label)
 
     def _require_possible(self, number: int) -> None:
-        step, instance = self.stepper.steps.items[number], self.stepper.instance
+        step = self.stepper.steps.items[number]
+        instance = self.stepper.instance
         if math.isnan(self._known["rate"][number]):
-            name, kind = step.label.action, step.label.kind.value
+            name = step.label.action
+            kind = step.label.kind.value
             others = [one.name for one in instance.ir.actions if not self.rates.of_action(one)]
             others = [one for one in others if one != name]
             raise FileError(

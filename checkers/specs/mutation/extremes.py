@@ -64,7 +64,8 @@ def extreme_mutations(ir: SpecIR) -> Iterator[ExtremeMutation]:
 
 
 def _mutations_of(call: ast.Call, span: SourceSpan) -> Iterator[ExtremeMutation]:
-    name, operands = ast.unparse(call.func), _operands(call)
+    name = ast.unparse(call.func)
+    operands = _operands(call)
     if len(operands) < 2:
         yield ExtremeMutation(f"{_OTHER[name]} in place of {name}", span)
         return
@@ -96,7 +97,8 @@ def _calls_in(path: str) -> list[tuple[ast.Call, SourceSpan]]:
         text = read_source(path)
     except OSError:
         return []
-    file, nodes = SourceFile(path, lines_of(text)), ast.walk(syntax_tree(path, text))
+    file = SourceFile(path, lines_of(text))
+    nodes = ast.walk(syntax_tree(path, text))
     calls = (one for one in nodes if isinstance(one, ast.Call) and _is_extreme(one))
     return [(one, file.span(one)) for one in calls]
 

@@ -109,7 +109,8 @@ def judge_mutants(
 
 def _judged(mistake: SpecMutation, order: Sequence[MutationBaseline]) -> MutantVerdict | None:
     """Check one mutant; None if it does not change the spec."""
-    hint, is_undecided = "", False
+    hint = ""
+    is_undecided = False
     place = place_of(mistake.span)
     for expected in order:
         wrong = mistake.made_in(expected.instance.ir)

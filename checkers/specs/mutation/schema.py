@@ -124,7 +124,8 @@ class _MutantSchemaBuilder:
             return replace(node, condition=self._guard(node.condition, missing, inside))
         new = mapped(node, lambda child: self.woven(child, inside))
         for one in here:
-            wrong, chosen = one.apply(node), self._chosen(one)
+            wrong = one.apply(node)
+            chosen = self._chosen(one)
             if isinstance(node, Assign | Mutate):
                 new = If(chosen, (), (new,))
             elif isinstance(node, If):

@@ -237,7 +237,8 @@ class ClaimStrengthReview:
         left = self._left(version, claims)
         left = [name for name in left if self._searched.get((version, name), 0) < limit]
         if left:
-            ask, case = self.session.ask, self.case
+            ask = self.session.ask
+            case = self.case
             if isinstance(version, str) and version not in self._changes:
                 self._changes[version] = ask(InstanceReviewer.changes, case, version)
             effort = self.session.effort(limit)
@@ -275,15 +276,20 @@ class ClaimStrengthReview:
 
     def rating(self, name: str) -> ClaimStrengthRating:
         """The worth of a claim, as far as it is known."""
-        worth, why = ClaimStrength.UNDECIDED, self.base.reason
+        worth = ClaimStrength.UNDECIDED
+        why = self.base.reason
         if name in self.base.failed:
-            worth, why = ClaimStrength.VIOLATED, self.base.failed[name]
+            worth = ClaimStrength.VIOLATED
+            why = self.base.failed[name]
         elif name in self.case.accepted and name not in self.tested:
-            worth, why = ClaimStrength.ACCEPTED, self.case.accepted[name]
+            worth = ClaimStrength.ACCEPTED
+            why = self.case.accepted[name]
         elif name in self.empty:
-            worth, why = ClaimStrength.EMPTY, self.empty[name][1]
+            worth = ClaimStrength.EMPTY
+            why = self.empty[name][1]
         elif name in self.tested:
-            worth, why = ClaimStrength.TESTED, described(self.tested[name])
+            worth = ClaimStrength.TESTED
+            why = described(self.tested[name])
         elif name in self.base.holding and not self.base.is_mutable:
             why = "no flaw is known to violate it, and a spec that is not compiled has no mutants"
         elif name in self.base.holding:

@@ -35,7 +35,8 @@ class CoverageProbes:
 
     def seen(self, *, symmetry: bool) -> set[Site]:
         """The sites at which the event happens in some reachable state."""
-        ir, states = self.instance.ir, ReachableStates.of(self.instance, symmetry).states
+        ir = self.instance.ir
+        states = ReachableStates.of(self.instance, symmetry).states
         flags = [name for (_, event), name in self.names.items() if event is not CoverPoint.REFUSES]
         spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
         native = compile_with_flags(spec, flags, self.instance.universe)

@@ -40,7 +40,8 @@ def review(
 
     At the time limit or an interrupt, the review has what is known by then.
     """
-    begun, interrupted = time.monotonic(), False
+    begun = time.monotonic()
+    interrupted = False
     session = ReviewScheduler(subject, time_limit, workers)
     hints = SharedReviewHints()
     claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]

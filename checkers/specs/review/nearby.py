@@ -71,7 +71,8 @@ class NearbyInstanceChecker:
         return [one for some in self._trials.values() for one in some]
 
     def _around(self, one: ClaimStrengthReview) -> Iterator[_Trial]:
-        subject, case = self.session.subject, one.case
+        subject = self.session.subject
+        case = one.case
         wanted = [(FindingKind.LARGER, some, frozenset[str]()) for some in _larger(subject, case)]
         wanted[:0] = ((FindingKind.FAULT, *each) for each in _faults(subject, case, one.base.taken))
         for kind, changes, faults in wanted:
@@ -100,7 +101,8 @@ class NearbyInstanceChecker:
                     trial.violated[name] = remark
             left = [name for name in trial.open if name not in {*found.violated, *found.holding}]
             is_stuck = left == trial.open or not found.violated
-            trial.open, trial.reason = left, found.reason
+            trial.open = left
+            trial.reason = found.reason
             trial.needs_more = found.cut_short or not is_stuck
             yield
             if is_stuck:
@@ -113,7 +115,8 @@ class NearbyInstanceChecker:
 
     def findings(self) -> Iterator[ReviewFinding]:
         """A finding for each claim and change, with the command for the smallest instance."""
-        subject, alike = self.session.subject, dict[tuple[str, str], list[_Trial]]()
+        subject = self.session.subject
+        alike = dict[tuple[str, str], list[_Trial]]()
         for trial in self._every:
             for name in trial.violated:
                 alike.setdefault((name, trial.change), []).append(trial)
@@ -176,7 +179,8 @@ def _faults(
         idle = frozenset(name for name in option.fault_steps if not taken.get(name))
         value = case.parameters[option.name]
         if option.is_fault:
-            idle, others = frozenset(), [] if value else option.neighbours(value)[-1:]
+            idle = frozenset()
+            others = [] if value else option.neighbours(value)[-1:]
         else:
             others = option.neighbours(value) if idle else []
         for other in others:

@@ -11,7 +11,8 @@ from quorate.language.ir import nodes
 from quorate.language.ir.types import BOOL
 from quorate.language.ir.walk import find, locals_read, rewritten
 
-_TRUE, _FALSE = nodes.Const(BOOL, True), nodes.Const(BOOL, False)
+_TRUE = nodes.Const(BOOL, True)
+_FALSE = nodes.Const(BOOL, False)
 
 
 def premise_of(claim: nodes.Property) -> nodes.Property | None:

@@ -38,8 +38,10 @@ def follows_from_types(instance: Instance, claim: Property, seconds: float) -> b
     instance = instance.edited(lambda ir: SpecIR(ir.name, ir.sorts, variables, ()))
     with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
         deadline = Deadline(seconds)
-        system, solver = SmtTransitionSystem.of(instance, deadline), SmtSolver(deadline, [])
-        before, after = system.snapshot("before"), system.snapshot("after")
+        system = SmtTransitionSystem.of(instance, deadline)
+        solver = SmtSolver(deadline, [])
+        before = system.snapshot("before")
+        after = system.snapshot("after")
         failures = []
         for case in cases(claim, instance.universe):
             asked = True if case.when is None else system.predicate(case.when, before).holds
@@ -58,7 +60,8 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
         return None
     selector = next((one for one in instance.ir.variables if one.name == SELECTOR), None)
     with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
-        deadline, found = Deadline(seconds), set[int]()
+        deadline = Deadline(seconds)
+        found = set[int]()
         system = SmtTransitionSystem.of(instance, deadline)
         before = system.snapshot("before")
 

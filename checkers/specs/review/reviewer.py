@@ -111,7 +111,8 @@ class InstanceReviewer:
     """The steps of the review of one instance."""
 
     def __init__(self, subject: ReviewedModel, case: ReviewedInstance) -> None:
-        self._subject, self._case = subject, case
+        self._subject = subject
+        self._case = case
         self.base = UnmutatedSpecCheck()  # to be set for a process that has not run the check
         self._flawed: dict[Version, Instance | None] = {}
         self._hunters: dict[type[ViolationFinder], ViolationFinder | None] = {}  # of the schema
@@ -165,7 +166,8 @@ class InstanceReviewer:
         return kind(instance, claims, symmetry=self._case.symmetry, any_order=self.base.symmetric)
 
     def _by_finder(self, claims: Sequence[str]) -> dict[type[ViolationFinder], list[str]]:
-        safety, found = safety_claims(self._instance.ir), dict[type[ViolationFinder], list[str]]()
+        safety = safety_claims(self._instance.ir)
+        found = dict[type[ViolationFinder], list[str]]()
         for name in claims:
             kind = SafetyBugFinder if name in safety else LivenessBugFinder
             found.setdefault(kind, []).append(name)
@@ -178,7 +180,8 @@ class InstanceReviewer:
 
     def baseline(self, effort: CheckBudget) -> UnmutatedSpecCheck:
         """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
-        instance, claims = self._instance, self._case.claims
+        instance = self._instance
+        claims = self._case.claims
         variants = self._variants
         probed = variants.with_premises(claims) if variants else instance
         if instance.compiled:
@@ -237,7 +240,8 @@ class InstanceReviewer:
     def _checked(
         self, instance: Instance, names: Sequence[str], effort: CheckBudget
     ) -> CheckResult:
-        properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
+        properties = [name for name in names if name != DEADLOCK]
+        deadlock = DEADLOCK in names
         if instance.is_translatable and (search := self._subject.translating):
             return search(
                 instance, properties, effort, deadlock=deadlock, symmetry=self._case.symmetry
@@ -360,7 +364,8 @@ class InstanceReviewer:
         """
         from .proofs import breaking
 
-        claim, numbers = self._claim(name), self._schema.numbers
+        claim = self._claim(name)
+        numbers = self._schema.numbers
         found = None if claim is None else breaking(self._woven, claim, _PROOF)
         if found is None:
             return None
@@ -474,7 +479,8 @@ class InstanceReviewer:
             other = self._subject.under_python(parameters, flaws)
             result = search(other).ended()
         if variant := self._subject.unwound(other, result):
-            other, result = variant, search(variant).ended()
+            other = variant
+            result = search(variant).ended()
         return other, result
 
     def _past_errors(self, other: Instance, result: CheckResult, effort: CheckBudget) -> list[str]:
@@ -498,7 +504,8 @@ class InstanceReviewer:
         It is `Limit.METHOD` if the counts are equal, and there is no IR to compare the claims.
         Raises LimitReached if there is no answer within the limits.
         """
-        ours, theirs = self._instance, self._built(parameters, self._case.flaws)
+        ours = self._instance
+        theirs = self._built(parameters, self._case.flaws)
         if theirs is not None and self._variants:
             self._counts = self._counts or self._counted(ours, effort)
             if self._counts == self._counted(theirs, effort):

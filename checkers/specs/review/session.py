@@ -47,14 +47,16 @@ class ReviewScheduler:
     def __init__(self, subject: ReviewedModel, seconds: float, workers: int) -> None:
         self.subject = subject
         self._deadline = Deadline(seconds)
-        self._step, self._workers = seconds * _SHARE, workers
+        self._step = seconds * _SHARE
+        self._workers = workers
         self._used = 0.0  # processor time, so that the order is the same on a busy machine
         self._benches = {case.name: InstanceReviewer(subject, case) for case in subject.cases}
         self._assistant = ForkedWorker(ProcessPool(reuse=True), self._work)
 
     def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
         step, name, args, kwargs = task
-        answer, begun = None, time.process_time()
+        answer = None
+        begun = time.process_time()
         with suppress(LimitReached, NativeCompileError, MemoryError):
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
@@ -93,7 +95,8 @@ class ReviewScheduler:
         try:
             answer, used = self._assistant.do((step, case.name, args, kwargs), seconds).result()
         except (LimitReached, ProcessDied):
-            answer, used = None, seconds
+            answer = None
+            used = seconds
         self._used += used
         return cast("R | None", answer)
 

@@ -20,7 +20,8 @@ from .result import FindingKind, ReviewFinding
 from .reviewer import InstanceReviewer
 from .session import ReviewScheduler
 
-_COMBINATIONS, _COVERAGE = "combinations of options", "guards and branches"
+_COMBINATIONS = "combinations of options"
+_COVERAGE = "guards and branches"
 _TRIES = 6
 """Settings with which a combination is tried, before it counts as ruled out by the spec."""
 
@@ -96,7 +97,8 @@ class UnusedSpecPartFinder:
         self._undone.remove(_COVERAGE)
 
     def _idle_actions(self) -> Iterator[ReviewFinding]:
-        subject, taken = self.session.subject, Counter[str]()
+        subject = self.session.subject
+        taken = Counter[str]()
         places: dict[str, SourceSpan | None] = {}
         for one in self.claims:
             taken.update(one.base.taken)

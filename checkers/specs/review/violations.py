@@ -89,7 +89,8 @@ class ViolationFinder(ABC):
         Set `any_order` if the spec itself is symmetric. A version then differs from its renamings
         at most by the order in which it takes a set, and Python promises none.
         """
-        self._instance, self._any_order = instance, any_order
+        self._instance = instance
+        self._any_order = any_order
         self._once = all(one.name != SELECTOR for one in instance.ir.variables)
         self._doubted: list[Doubted] = []
         claims = [name for name in claims if name != DEADLOCK]
@@ -151,7 +152,8 @@ class SafetyBugFinder(ViolationFinder):
         self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0
     ) -> KillReport:
         """See `ViolationFinder`."""
-        left, violated = list(claims), set[str]()
+        left = list(claims)
+        violated = set[str]()
         while left:
             compiled = {one.name for one in self._code.properties + self._code.refinements}
             if not compiled.issuperset(left):
@@ -206,8 +208,10 @@ class SafetyBugFinder(ViolationFinder):
                 yield from self._valueless(hit)
 
     def _valueless(self, hit: SearchHit) -> Iterator[str]:
-        code, evaluator = self._code, self._instance.evaluator()
-        before, after = code.unpack(hit.before), code.unpack(hit.after)
+        code = self._code
+        evaluator = self._instance.evaluator()
+        before = code.unpack(hit.before)
+        after = code.unpack(hit.after)
         for claim in code.properties + code.refinements:
             try:
                 if claim in code.refinements:
@@ -255,7 +259,8 @@ class LivenessBugFinder(ViolationFinder):
             return KillReport()
 
     def _judged(self, claims: frozenset[str], effort: CheckBudget, mutant: int) -> KillReport:
-        functions, rest = self._code.functions(), claims - {DEADLOCK}
+        functions = self._code.functions()
+        rest = claims - {DEADLOCK}
         if DEADLOCK in claims and self._code.native.bounds:
             functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
         goals = SearchGoals(deadlock=rest != claims)

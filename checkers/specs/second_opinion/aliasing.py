@@ -96,8 +96,10 @@ def cause_of(
 
 def _store(machine: SpecMachine, before: Snapshot, label: Label) -> str:
     """The line of a step after which one more object is shared."""
-    objects, found = machine.objects, list[str]()
-    known, last = len(objects.shared(before)), ""
+    objects = machine.objects
+    found = list[str]()
+    known = len(objects.shared(before))
+    last = ""
 
     def watch(frame: FrameType, event: str, _: Any) -> Any:
         nonlocal last

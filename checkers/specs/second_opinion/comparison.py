@@ -38,7 +38,8 @@ class CompilerCrossCheck(CrossCheck):
     def __init__(
         self, instance: Instance, machine: SpecMachine, names: Iterable[str] | None
     ) -> None:
-        self._instance, self._machine = instance, machine
+        self._instance = instance
+        self._machine = machine
         machine.ordering = False  # The compiler has looked at that.
         asked = {*machine.rules.claims, *machine.rules.refinements} if names is None else {*names}
         claims = [machine.rules.claims[p.name] for p in instance.ir.properties if p.name in asked]
@@ -72,7 +73,8 @@ class CompilerCrossCheck(CrossCheck):
         return SecondOpinion(*figures, self._failed, difference, obstacle)
 
     def _path(self) -> list[tuple[Snapshot, Label | None]]:
-        path, at = [], self._at
+        path = []
+        at = self._at
         while at is not None:
             path.append((at.snapshot, at.label))
             at = at.before
@@ -83,9 +85,11 @@ class CompilerCrossCheck(CrossCheck):
         return list({one.snapshot: one for one in allowed}.values())
 
     def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
-        self._at, found = visit, []
+        self._at = visit
+        found = []
         for one in self._comparer.successors(visit, only):
-            self._at, seen = one, one.snapshot in self._allowed
+            self._at = one
+            seen = one.snapshot in self._allowed
             if self._fair and one.state == visit.state and one.snapshot != visit.snapshot:
                 what = (
                     "changes only an order or what is shared, which fairness counts under CPython"

@@ -29,7 +29,8 @@ class MemoizedEvaluator:
     """Evaluates an action or a property once for the same values of the variables that it names."""
 
     def __init__(self, ir: SpecIR, ask: Ask) -> None:
-        self.ir, self._ask = ir, ask
+        self.ir = ir
+        self._ask = ask
         self.names = [one.name for one in ir.variables]
         self._values: list[Value] = []
         self._numbers: list[dict[Value, int]] = [{} for _ in self.names]

@@ -66,7 +66,8 @@ class _World:
     """
 
     def __init__(self, machine: SpecMachine, start: Snapshot) -> None:
-        self._machine, self._names = machine, list(machine.program.variables)
+        self._machine = machine
+        self._names = list(machine.program.variables)
         self._expansion = expansion_of(machine.program.spec)
         self._live, self._thawing = machine.objects.live(start)
         self._own = machine.objects.complete(self._live)
@@ -97,7 +98,8 @@ class _World:
 
     def take(self, rule: ActionRule, binding: Binding, script: ChoiceScript) -> Who | None:
         """Take a step, and return the instance if it is one of a process. Raises what it raises."""
-        arguments, objects = self._arguments(binding), self._machine.objects
+        arguments = self._arguments(binding)
+        objects = self._machine.objects
         table = self._owners.get(rule.name)
         self._own.update(self._hooks)
         with contextlib.ExitStack() as stack:
@@ -114,7 +116,8 @@ class _World:
 
     def _arguments(self, binding: Binding) -> tuple[Any, ...]:
         """The objects of a binding. One that the state has is found by its place there."""
-        reader, store = SnapshotReader((), self._live, None), self._machine.objects.store
+        reader = SnapshotReader((), self._live, None)
+        store = self._machine.objects.store
         if any(one.linked for one in binding):
             places: Places = {0: (None, -1, 0)}
             store.begin(self._live, places)
@@ -165,10 +168,12 @@ class _World:
         return ""
 
     def _of_instance(self, target: Snapshot, who: Who) -> Iterator[tuple[str, Any, Any]]:
-        objects, table = self._machine.objects, self._expansion.tables[who[0]]
+        objects = self._machine.objects
+        table = self._expansion.tables[who[0]]
         own = {name: self._names.index(name) for name in table.variables}
         state = {name: objects.value(target[at], target, at) for name, at in own.items()}
-        place, waiting = table.places[table.read(state, who[1])], self._instance(who)
+        place = table.places[table.read(state, who[1])]
+        waiting = self._instance(who)
         name = "ended" if waiting is None else START if waiting[1] is None else waiting[1].name
         if name or not re.search(r"point\d+$", place.name):
             yield f"the point of {table.name}", name, place.name
@@ -219,13 +224,15 @@ class CoroutineCrossCheck:
 
     def _search(self, begun: float, seconds: float) -> None:
         starts = self._starts()
-        todo, seen = deque(starts), {one.snapshot for one in starts}
+        todo = deque(starts)
+        seen = {one.snapshot for one in starts}
         while todo and time.thread_time() - begun < _BY_LEVELS * seconds:
             for one in self._successors(todo.popleft()):
                 if one.snapshot not in seen:
                     seen.add(one.snapshot)
                     todo.append(one)
-        self._whole, chance = not todo, random.Random(0)
+        self._whole = not todo
+        chance = random.Random(0)
         while todo and time.thread_time() - begun < seconds:
             options = starts
             for _ in range(_LONGEST_RUN):
@@ -234,7 +241,8 @@ class CoroutineCrossCheck:
                     options = [o for o in self._successors(visit) if o.snapshot != visit.snapshot]
 
     def _follow(self, trace: Trace, *, fails: bool) -> None:
-        names, value = list(self._machine.program.variables), self._machine.objects.value
+        names = list(self._machine.program.variables)
+        value = self._machine.objects.value
         places = [names.index(name) for name in trace.variables]
         visits = self._starts()
         for state, label in zip(trace.states, (*trace.labels, None), strict=True):
@@ -248,7 +256,8 @@ class CoroutineCrossCheck:
 
     def _successors(self, visit: _Visit, only: Label | None = None) -> list[_Visit]:
         """Compare the steps out of a state inside the constraint, and return their ends."""
-        machine, found = self._machine, list[_Visit]()
+        machine = self._machine
+        found = list[_Visit]()
         self._compared.add(visit.snapshot)
         if not machine.allowed(visit.snapshot):
             return found
@@ -263,7 +272,8 @@ class CoroutineCrossCheck:
         """False for an action of an instance that waits elsewhere, or whose node is down."""
         if (table := self._owners.get(rule.name)) is None:
             return True
-        objects, names = self._machine.objects, list(self._machine.program.variables)
+        objects = self._machine.objects
+        names = list(self._machine.program.variables)
 
         def read(name: str) -> Any:
             return objects.value(snapshot[names.index(name)], snapshot, names.index(name))
@@ -280,7 +290,8 @@ class CoroutineCrossCheck:
         ends = (one.target for one in steps)
         if any(isinstance(one, Trap) and self._is_of_the_state(one) for one in ends):
             return
-        script, left = ChoiceScript(self._machine.objects), list(steps)
+        script = ChoiceScript(self._machine.objects)
+        left = list(steps)
         while steps or rule.name in self._owners:
             with contextlib.closing(self._replayed(visit)) as world:
                 if step := self._paired(world, rule, binding, script, steps):
@@ -306,7 +317,9 @@ class CoroutineCrossCheck:
         steps: list[MachineStep],
     ) -> MachineStep | None:
         """Take a step with some choices. Return that of the actions, or None if neither has one."""
-        script.stopped, who, failure = None, None, None
+        script.stopped = None
+        who = None
+        failure = None
         try:
             who = world.take(rule, binding, script)
         except ActionDisabled:

@@ -26,7 +26,8 @@ class StepCrossChecker:
     """One spec, compiled and under CPython. Raises SemanticsMismatch, CrossCheckUnavailable."""
 
     def __init__(self, machine: SpecMachine, compiled: MemoizedEvaluator) -> None:
-        self.machine, self.compiled = machine, compiled
+        self.machine = machine
+        self.compiled = compiled
         own = list(machine.program.variables)
         if missing := [name for name in compiled.names if name not in own]:
             raise CrossCheckUnavailable(f"the class does not declare {missing[0]}")
@@ -63,7 +64,8 @@ class StepCrossChecker:
 
     def successors(self, visit: StatePair, only: str = "") -> list[StatePair]:
         """The states after each step, or `only` after those of one action."""
-        found, machine = [], self.machine
+        found = []
+        machine = self.machine
         for name in [only] if only else machine.rules.actions:
             cuts: list[PrunedStep] = []
             steps = machine.steps(visit.snapshot, [machine.rules.actions[name]], cuts)

@@ -32,7 +32,8 @@ class CompiledSpecCaller:
         self.size = _WORD * native.words
         self._buffers = [ctypes.create_string_buffer(self.size) for _ in range(2)]
         self._addresses = [ctypes.addressof(one) for one in self._buffers]
-        self._loaded, self._last = [0, 0], 0
+        self._loaded = [0, 0]
+        self._last = 0
         self._trap = ctypes.c_int64()
         self._coverage = ctypes.create_string_buffer(_WORD * native.counters)
         self._counts = memoryview(self._coverage).cast("B").cast("q")[: len(native.spec.actions)]
@@ -49,7 +50,8 @@ class CompiledSpecCaller:
     def _reserve(self, count: int) -> None:
         self._capacity = count
         self._out = ctypes.create_string_buffer(self.size * count)
-        self._out_at, self._written = ctypes.addressof(self._out), memoryview(self._out)
+        self._out_at = ctypes.addressof(self._out)
+        self._written = memoryview(self._out)
 
     def _load(self, state: int) -> int:
         """Return the address of a state. The two most recently used states stay in memory."""
@@ -87,7 +89,8 @@ class CompiledSpecCaller:
         raise AssertionError("every successor is counted for an action")
 
     def _expand(self, state: int, name: str) -> int:
-        function, at = self._functions[name], self._load(state)
+        function = self._functions[name]
+        at = self._load(state)
         while True:
             self._coverage.raw = self._zeros
             count: int = function(

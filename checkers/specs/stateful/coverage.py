@@ -77,7 +77,8 @@ class AbstractStateCoverage:
                 self._order.append(name)
                 self.latest = self.runs
             elif length < place.length:
-                place.walk, place.length = walk, length
+                place.walk = walk
+                place.length = length
 
     def reach(self) -> RandomSearchCoverage:
         """Summarise the coverage, with warnings where it is poor."""

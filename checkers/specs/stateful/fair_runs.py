@@ -28,8 +28,10 @@ from .code import CompiledCodeTrapped
 from .findings import FailureShrinker
 from .walk import RandomWalk, RandomWalker, shortened
 
-FREE, SHARE = 2000, 20
-"""Fair runs look at FREE states, and at one more for every SHARE random steps: they are slower."""
+# Fair runs look at FREE states, and at one more for every SHARE random steps: they are slower.
+FREE = 2000
+SHARE = 20
+
 LONGEST_LOOP = 200
 
 
@@ -142,7 +144,8 @@ class _LivenessClaim:
         self._of_step = cache(lambda *step: self._obligations(walker.stepper.label(*step)))
 
     def _obligations(self, label: Label) -> frozenset[int]:
-        numbers, met = self._numbers, obligations_met(self._fairness, label)
+        numbers = self._numbers
+        met = obligations_met(self._fairness, label)
         found = {numbers.setdefault(one, len(numbers)): one for one in met}
         self.strong.update(number for number, one in found.items() if one.fairness.strong)
         return frozenset(found)
@@ -175,7 +178,9 @@ class _BoundLivenessClaim:
     """A claim with its arguments, for one run. It remembers what it has seen of each state."""
 
     def __init__(self, claim: _LivenessClaim, arguments: tuple[Value, ...]) -> None:
-        self._claim, self._item, self._arguments = claim, claim.item, arguments
+        self._claim = claim
+        self._item = claim.item
+        self._arguments = arguments
         self._lasting = claim.item.kind is PropertyKind.EVENTUALLY_ALWAYS
         self.truth = cache(self._truth)
         self._moves = cache(claim.moves)
@@ -184,7 +189,8 @@ class _BoundLivenessClaim:
         self._taken = cache(self._between)
 
     def _truth(self, state: int) -> _PredicateValues:
-        evaluator, name = self._claim.evaluator, self._item.name
+        evaluator = self._claim.evaluator
+        name = self._item.name
         values = self._claim.walker.stepper.unpack(state)
         try:
             return _PredicateValues(
@@ -218,7 +224,8 @@ class _BoundLivenessClaim:
         self, walk: RandomWalk, chance: random.Random, steps: int, deadline: Deadline
     ) -> _FairRunEnd | None:
         """Take up to so many fair steps. None means that the run has a finding, or is a lasso."""
-        begun, others = len(walk.states), chance.choice((0, 0.5))
+        begun = len(walk.states)
+        others = chance.choice((0, 0.5))
         *_, waits = self._waiting(walk.states)
         met_at: dict[int, int] = {}
         try:
@@ -311,7 +318,8 @@ class _BoundLivenessClaim:
 
     def _is_fair(self, states: set[int], taken: set[int]) -> bool:
         def met(enabled: list[frozenset[int]]) -> bool:
-            weak, strong = frozenset.intersection(*enabled), frozenset.union(*enabled)
+            weak = frozenset.intersection(*enabled)
+            strong = frozenset.union(*enabled)
             return weak | (strong & self._claim.strong) <= taken
 
         # Most loops are unfair without the steps that a bound cuts, which take long to find.

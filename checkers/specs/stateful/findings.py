@@ -96,7 +96,8 @@ class FailureShrinker:
     def followed(self, walk: RandomWalk) -> ReplayResult:
         """Replay a run on the implementation. Raises UsageError if the adapter fails."""
         assert self._against is not None, "there is an implementation"
-        adapter, flaws = self._against.adapter, self._against.flaws
+        adapter = self._against.adapter
+        flaws = self._against.flaws
         trace = self._confirmed.trace(self._run(walk, confirmed=False), "", "")
         semantics = semantics_for(adapter, self._instance.reference())
         result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws, semantics=semantics)

@@ -20,8 +20,11 @@ from .stepper import BOUNDS, WITNESSES, PropertyHit
 from .walk import RandomWalk
 
 ENGINE = "simulate"
-STEPS, SECONDS = 1000, 10.0
-"""The default length of a walk, and the default time for all walks."""
+
+# The default length of a walk, and the default time for all walks.
+STEPS = 1000
+SECONDS = 10.0
+
 AGAIN = 100_000
 """Steps spent looking for a shorter walk to the same violation."""
 

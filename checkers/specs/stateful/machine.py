@@ -112,7 +112,8 @@ class SpecMachine(RuleBasedStateMachine):
 
     def _left(self, action: int, given: tuple[Value, ...]) -> dict[int, tuple[Value, ...]]:
         """The moves whose first parameters are these, with all their parameters."""
-        label, targets = self._subject.stepper.label, self._moves(action)
+        label = self._subject.stepper.label
+        targets = self._moves(action)
         moves = {to: tuple(v for _, v in label(action, to).parameters) for to in targets}
         return {to: values for to, values in moves.items() if values[: len(given)] == given}
 

@@ -174,7 +174,8 @@ class RandomSearch:
             self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
         if self.progress is not None and self.coverage.runs % _SAY_EVERY == 0:
             seconds = self.deadline.elapsed
-            runs, steps = counted(self.coverage.runs, "run"), counted(self.coverage.steps, "step")
+            runs = counted(self.coverage.runs, "run")
+            steps = counted(self.coverage.steps, "step")
             self.progress(f"{runs}, {steps}, {seconds:.0f} s")
 
     def _all_shown(self) -> bool:
@@ -199,10 +200,12 @@ class RandomSearch:
         asked = list(answers.values())
         if self.left or self.against is not None:  # random runs cannot prove these
             asked.append(PropertyVerdict.INCONCLUSIVE)
-        unmet, remarks = self.fair.unmet(), tuple(self.fair.remarks())
+        unmet = self.fair.unmet()
+        remarks = tuple(self.fair.remarks())
         verdict, reason = of_random_runs(asked, "; ".join((self._explained(stop), *unmet.values())))
         if self.violations:
-            (verdict, reason), remarks = conclusion(self.violations), ()
+            verdict, reason = conclusion(self.violations)
+            remarks = ()
         names = [action.name for action in self.ir.actions]
         reach = self._reach()
         return CheckResult(

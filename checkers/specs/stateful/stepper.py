@@ -208,7 +208,8 @@ class CompiledStepper:
 
     def _unrefined(self, state: int, after: int) -> Iterator[tuple[PropertyHit, bool]]:
         for number, refinement in enumerate(self.ir.refinements):
-            before, then = self.abstract(state, number), self.abstract(after, number)
+            before = self.abstract(state, number)
+            then = self.abstract(after, number)
             if before != then and then not in self._refined[number].expand(before):
                 yield PropertyHit(refinement.name, "refinement"), False
 

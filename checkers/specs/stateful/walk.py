@@ -66,7 +66,9 @@ class RandomWalker:
 
     def extend(self, walk: RandomWalk, chance: random.Random, length: int) -> bool:
         """Take uniformly drawn steps up to `length` states. Return False if the run ends first."""
-        allowed, sample, states = self.stepper.allowed, self.stepper.sample, walk.states
+        allowed = self.stepper.allowed
+        sample = self.stepper.sample
+        states = walk.states
         try:
             for _ in range(len(states), length):
                 if walk.finding is not None or not allowed(states[-1]):
@@ -102,7 +104,8 @@ class RandomWalker:
     def take(self, walk: RandomWalk, action: int, target: int) -> None:
         """Make a run one step longer, to one of the `moves`, and judge the step and the state."""
         stepper = self.stepper
-        before, state = walk.states[-1], stepper.arrive(target)
+        before = walk.states[-1]
+        state = stepper.arrive(target)
         try:
             if found := stepper.on_step(before, state):
                 self._judge(walk, found, len(walk.states) + 1)

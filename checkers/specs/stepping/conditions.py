@@ -74,7 +74,9 @@ class _ConditionNameResolver(ast.NodeTransformer):
     def __init__(
         self, meanings: dict[str, set[str]], attributes: set[str], methods: set[str]
     ) -> None:
-        self._meanings, self._attributes, self._methods = meanings, attributes, methods
+        self._meanings = meanings
+        self._attributes = attributes
+        self._methods = methods
         self._bound: list[str] = []  # by the comprehensions around a node
         self._functions: set[ast.AST] = set()  # nodes that are called, or are a `key=`
 
@@ -98,12 +100,15 @@ class _ConditionNameResolver(ast.NodeTransformer):
         return self.generic_visit(node)
 
     def _comprehension(self, node: Any) -> Any:
-        outer, first = self._bound, node.generators[0]
-        source, first.iter = self.visit(first.iter), ast.Constant(None)  # it lies outside the scope
+        outer = self._bound
+        first = node.generators[0]
+        source = self.visit(first.iter)
+        first.iter = ast.Constant(None)  # it lies outside the scope
         targets = (one for each in node.generators for one in ast.walk(each.target))
         self._bound = [*outer, *(one.id for one in targets if isinstance(one, ast.Name))]
         self.generic_visit(node)
-        self._bound, first.iter = outer, source
+        self._bound = outer
+        first.iter = source
         return node
 
     def _meaning(self, node: ast.Name) -> str:

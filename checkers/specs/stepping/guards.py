@@ -63,7 +63,8 @@ def _guards(
     navigator: StateNavigator, action: Action, label: Label | None, state: State
 ) -> tuple[FalseGuard, ...]:
     """The false guards of a step; without a label, those that leave the action no arguments."""
-    semantics, universe = navigator.semantics, navigator.instance.universe
+    semantics = navigator.semantics
+    universe = navigator.instance.universe
     if label is None and (inspector := inspector_of(navigator.ir)):
         parts = inspector.false_guards(action.name, state, None)
         return tuple(guard_of(part, show_briefly) for part in parts)
@@ -84,7 +85,8 @@ def _raised(work: Callable[[], object]) -> tuple[FalseGuard, ...]:
         if frame.f_code not in (require.__code__, within.__code__):
             return None
         if event == "exception" and (caller := frame.f_back):
-            file, line = caller.f_code.co_filename, caller.f_lineno
+            file = caller.f_code.co_filename
+            line = caller.f_lineno
             beyond = (frame.f_locals["beyond"] or "more") if frame.f_code is within.__code__ else ""
             text = linecache.getline(file, line).strip()
             found[FalseGuard(text, SourceSpan(file, line, 1, line, 1), (), (), beyond)] = None

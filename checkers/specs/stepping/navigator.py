@@ -51,7 +51,9 @@ class StateNavigator:
     """The states of an instance. Paths may also begin at `origin`. Raises OutOfCapacity."""
 
     def __init__(self, instance: Instance, origin: State | None = None) -> None:
-        self.instance, self.ir, self.semantics = instance, instance.ir, instance.evaluator()
+        self.instance = instance
+        self.ir = instance.ir
+        self.semantics = instance.evaluator()
         self._initial = initial = self.semantics.initial_states()
         states = [one for one in (origin, *initial) if not (one is None or isinstance(one, Trap))]
         self.starts: list[State] = list(dict.fromkeys(states))
@@ -80,7 +82,9 @@ class StateNavigator:
 
     def follow(self, path: NamedPath, meta: TraceMeta) -> Trace:
         """The run along a path, as far as the spec has its steps. It claims what it violates."""
-        states, labels, trap = [self.starts[path.start % len(self.starts)]], [], None
+        states = [self.starts[path.start % len(self.starts)]]
+        labels = []
+        trap = None
         for name in path.steps:
             step = self.moves(states[-1]).get(name)
             if step is None:
@@ -115,7 +119,8 @@ class StateNavigator:
         """The path of a trace, and the first of its steps that the spec does not take."""
         steps = list(map(Transition, trace.labels, trace.states[1:]))
         steps += [Transition(trap.label, trap.trap)] if (trap := trace.meta.trap) else []
-        names, lost = [], []
+        names = []
+        lost = []
         for number, (state, step) in enumerate(zip(trace.states, steps, strict=False), start=1):
             same = (
                 name
@@ -135,10 +140,12 @@ class StateNavigator:
 
     def reached(self, roots: dict[State, NamedPath]) -> Iterator[tuple[State, NamedPath]]:
         """Yield the states that `roots` lead to, nearest first, each with a shortest path."""
-        seen, level = set(roots), roots
+        seen = set(roots)
+        level = roots
         yield from roots.items()
         while level:
-            previous, level = level, {}
+            previous = level
+            level = {}
             for state, path in previous.items():
                 for name, step in self.moves(state).items():
                     if not isinstance(step.target, Trap) and step.target not in seen:

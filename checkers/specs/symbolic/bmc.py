@@ -197,7 +197,8 @@ class _BoundedModelChecker:
 
     def _round(self) -> None:
         """From one level to the next."""
-        formulas, level = self.formulas, self.depth
+        formulas = self.formulas
+        level = self.depth
         arrives = bits.both(formulas.at(formulas.transition, level), formulas.state(level + 1).fits)
         steps = self.solver.literal(arrives)
         moves = self.solver.literal(bits.both(steps, formulas.differ(level + 1, level)))
@@ -256,7 +257,8 @@ class _BoundedModelChecker:
                 yield from self._goal(item, True, level, traps, (steps,), level + 1)
 
     def _shown(self, item: Property, predicate: SmtPredicate) -> Bit:
-        holds, traps = predicate.holds, predicate.traps
+        holds = predicate.holds
+        traps = predicate.traps
         wanted = holds if item.kind in _WITNESSES else bits.negation(holds)
         return bits.every((wanted, *(bits.negation(condition) for condition, _ in traps)))
 

@@ -216,7 +216,8 @@ class _InductionProof:
         several = "" if self.k == 1 else f", {self.k} steps at a time"
         if self.instance.ir.constraint is not None:
             several += ", inside the constraint"
-        parts, actions = len(self.parts), len(self.instance.ir.actions)
+        parts = len(self.parts)
+        actions = len(self.instance.ir.actions)
         return CheckResult(
             engine=ENGINE,
             verdict=verdict,

@@ -92,7 +92,8 @@ class LassoSearch:
         self._formulas = formulas
         self._confirmed = confirmed
         self._ir = confirmed.instance.ir
-        self._deadline, self._queries = deadline, queries
+        self._deadline = deadline
+        self._queries = queries
         self._solver = SmtSolver(deadline, queries)
         self._in_loop: dict[int, z3.BoolRef] = {}  # by level
         self._known: dict[FairnessObligation, _FairnessFormulas] = {}
@@ -119,7 +120,8 @@ class LassoSearch:
         self.searched = last
 
     def _fair_lasso(self, item: Property, wanted: z3.BoolRef, last: int) -> Violation | None:
-        solver, confirmed = self._solver, self._confirmed
+        solver = self._solver
+        confirmed = self._confirmed
         due = [one for one in self._known if one.fairness.name in item.fairness]
         while True:
             solver.add(bits.implies(wanted, bits.every(self._fair(one, last) for one in due)))
@@ -143,7 +145,8 @@ class LassoSearch:
     # --- The run ---
 
     def _extend(self, level: int) -> None:
-        formulas, add = self._formulas, self._solver.add
+        formulas = self._formulas
+        add = self._solver.add
         self._in_loop[level] = bits.fresh_bit(numbered("in the loop", level))
         add(formulas.state(level).fits)
         add(formulas.at(formulas.constraint.holds, level))
@@ -178,7 +181,8 @@ class LassoSearch:
         return bits.some(self._fails(kind, goal.holds, when.holds) for goal, when in claim.cases)
 
     def _fails(self, kind: PropertyKind, goal: Bit, when: Bit) -> Bit:
-        unmet, at = bits.negation(goal), self._formulas.at
+        unmet = bits.negation(goal)
+        at = self._formulas.at
         if kind is PropertyKind.EVENTUALLY_ALWAYS:
             return self._recurs(unmet)
         if kind is PropertyKind.EVENTUALLY:
@@ -220,7 +224,8 @@ class LassoSearch:
 
     def _learn(self, obligation: FairnessObligation, state: State) -> bool:
         """Note arguments and choices that enable an obligation in a state. True if that is new."""
-        formulas, system = self._formulas, self._formulas.system
+        formulas = self._formulas
+        system = self._formulas.system
         if obligation not in self._known:
             self._known[obligation] = _FairnessFormulas(self._taken(obligation))
         known = self._known[obligation]
@@ -250,7 +255,8 @@ class LassoSearch:
 
     def _steps(self, obligation: FairnessObligation) -> Iterator[tuple[SmtTransition, Bit, Bit]]:
         """Yield each action of an obligation: its step, that it leads to `y`, and arguments."""
-        formulas, fairness = self._formulas, obligation.fairness
+        formulas = self._formulas
+        fairness = obligation.fairness
         constant = formulas.system.types.constant
         actions = (obligation.action,) if obligation.action else fairness.actions
         ways = list(zip(formulas.steps, formulas.transitions, strict=True))

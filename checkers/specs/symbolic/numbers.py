@@ -80,7 +80,8 @@ def _bits(number: SmtInt, low: int, high: int) -> z3.BitVecRef:
 
 def narrowed(number: SmtInt, low: int, high: int) -> SmtInt:
     """A number that is known to be in an interval, as one of what is common to both."""
-    low, high = max(low, number.low), min(high, number.high)
+    low = max(low, number.low)
+    high = min(high, number.high)
     if low >= high or isinstance(number.term, int):
         return number if isinstance(number.term, int) else known(low)
     if (low, high) == (number.low, number.high):
@@ -91,7 +92,8 @@ def narrowed(number: SmtInt, low: int, high: int) -> SmtInt:
 def _compared(
     first: SmtInt, second: SmtInt, compare: Callable[[z3.BitVecRef, z3.BitVecRef], z3.BoolRef]
 ) -> Bit:
-    low, high = min(first.low, second.low), max(first.high, second.high)
+    low = min(first.low, second.low)
+    high = max(first.high, second.high)
     return compare(_bits(first, low, high), _bits(second, low, high))
 
 
@@ -125,7 +127,8 @@ def chosen(condition: Bit, then: SmtInt, otherwise: SmtInt) -> SmtInt:
         return then if condition else otherwise
     if then is otherwise or (isinstance(then.term, int) and then.term == otherwise.term):
         return then
-    low, high = min(then.low, otherwise.low), max(then.high, otherwise.high)
+    low = min(then.low, otherwise.low)
+    high = max(then.high, otherwise.high)
     return SmtInt(low, high, z3.If(condition, _bits(then, low, high), _bits(otherwise, low, high)))
 
 
@@ -147,7 +150,8 @@ def _computed(
     low, high = interval
     if low == high:
         return known(low)
-    least, most = min(low, first.low, second.low), max(high, first.high, second.high)
+    least = min(low, first.low, second.low)
+    most = max(high, first.high, second.high)
     result = terms(_bits(first, least, most), _bits(second, least, most))
     return SmtInt(low, high, _bits(SmtInt(least, most, result), low, high))
 
@@ -189,7 +193,8 @@ def modulo(first: SmtInt, second: SmtInt) -> SmtInt:
 
 def _shift(first: SmtInt, second: SmtInt) -> int | None:
     """The exponent, if a long number is divided by a power of two: that needs no divider."""
-    size, divisor = width(first.low, first.high), second.term
+    size = width(first.low, first.high)
+    divisor = second.term
     if isinstance(first.term, int) or not isinstance(divisor, int) or divisor.bit_count() != 1:
         return None
     return divisor.bit_length() - 1 if size > 8 and 1 < divisor < 2**size else None
@@ -200,7 +205,8 @@ def quotient(first: SmtInt, second: SmtInt) -> SmtInt:
     if second.low == second.high == 1:
         return first
     if (shift := _shift(first, second)) is not None:
-        low, high = first.low >> shift, first.high >> shift
+        low = first.low >> shift
+        high = first.high >> shift
         top = shift + width(low, high) - 1
         return known(low) if low == high else SmtInt(low, high, z3.Extract(top, shift, first.term))
     most = max(abs(first.low), abs(first.high))

@@ -67,7 +67,8 @@ class OperatorEncoder:
             case Op.LE:
                 return bits.negation(compare.less(args[1], args[0]))
             case Op.FLOORDIV | Op.MOD:
-                first, second = as_number(args[0]), as_number(args[1])
+                first = as_number(args[0])
+                second = as_number(args[1])
                 self._note(TrapKind.DIVISION, expr, numbers.equal(second, numbers.known(0)))
                 apply = numbers.quotient if expr.op is Op.FLOORDIV else numbers.modulo
                 return apply(first, second)
@@ -80,7 +81,8 @@ class OperatorEncoder:
         return self._on_collection(expr, args)
 
     def _on_value(self, expr: Apply, args: list[Symbolic]) -> Symbolic:
-        source, value = expr.args[0].type if expr.args else None, args[0] if args else None
+        source = expr.args[0].type if expr.args else None
+        value = args[0] if args else None
         match expr.op, value:
             case Op.RECORD, _:
                 return SmtRecord(tuple(args))
@@ -270,7 +272,8 @@ class OperatorEncoder:
         there = []
         assert isinstance(kind.element, IntType)
         # The type knows more than the formula of `min(n, 3)`, whose interval is that of n.
-        low, high = max(first.low, kind.element.low), min(last.high, kind.element.high + 1)
+        low = max(first.low, kind.element.low)
+        high = min(last.high, kind.element.high + 1)
         for number in range(low, high):
             value = numbers.known(number)
             inside = bits.both(numbers.no_more(first, value), numbers.less(value, last))
@@ -300,7 +303,8 @@ def with_value(table: SmtMap, key: Symbolic, new: Symbolic) -> SmtMap:
 
 def _renumbered(number: SmtInt, source: EnumType, target: EnumType) -> tuple[SmtInt, Bit]:
     """The position of a string among other strings, and whether it is one of them."""
-    position, missing = numbers.known(0), []
+    position = numbers.known(0)
+    missing = []
     for at, member in enumerate(source.members):
         found = numbers.equal(number, numbers.known(at))
         if member in target.members:

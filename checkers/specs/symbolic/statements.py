@@ -172,7 +172,9 @@ class StatementEncoder:
 
     def _store(self, stmt: Assign | Mutate, made: SmtActionEffect) -> None:
         """Change a place: the assigned value first, then the place, then arguments, as Python."""
-        expressions, frame, place = self._expressions, made.frame, stmt.place
+        expressions = self._expressions
+        frame = made.frame
+        place = stmt.place
         new = expressions.value(stmt.value, frame) if isinstance(stmt, Assign) else None
         holders: list[tuple[Symbolic, Symbolic]] = []
         current = frame.variables[place.var]

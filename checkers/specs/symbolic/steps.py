@@ -99,7 +99,8 @@ class InductionStepChecker:
         It is out of a state as near to an initial one as could be found: greedily, value by value,
         what can be as it is at the start is.
         """
-        solver, conjunct = self._solver, self.parts[part]
+        solver = self._solver
+        conjunct = self.parts[part]
         model = solver.model()
         kept = [self._taken[action], self._fails[part]]
         for likeness in self._likenesses():
@@ -122,7 +123,8 @@ class InductionStepChecker:
         starts = [s for s in self.confirmed.evaluator.initial_states() if not isinstance(s, Trap)]
         if not starts:
             return []
-        system, first = self.formulas.system, self.formulas.state(1)
+        system = self.formulas.system
+        first = self.formulas.state(1)
         same = system.is_state(system.known(starts[0]).variables, first)
         return [] if isinstance(same, bool) else bits.parts(same)
 

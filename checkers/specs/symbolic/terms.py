@@ -31,7 +31,8 @@ def operator_of(term: z3.ExprRef) -> int | None:
 
 def operands_of(formula: z3.BoolRef) -> list[z3.BoolRef]:
     """The children of a Boolean connective."""
-    context, found = formula.ctx.ref(), []
+    context = formula.ctx.ref()
+    found = []
     for ast in _children(context, formula.ast):
         quantified = z3.Z3_get_ast_kind(context, ast) == z3.Z3_QUANTIFIER_AST
         found.append((z3.QuantifierRef if quantified else z3.BoolRef)(ast, formula.ctx))
@@ -73,7 +74,8 @@ def innermost_function(term: z3.ExprRef) -> z3.ExprRef | None:
 
 def _subterms(root: z3.ExprRef, seen: set[int]) -> Iterator[z3.Ast]:
     """Bare pointers, which the root keeps alive. Z3 shares equal terms, so addresses are ids."""
-    context, todo = root.ctx.ref(), [root.ast]
+    context = root.ctx.ref()
+    todo = [root.ast]
     while todo:
         ast = todo.pop()
         if ast.value not in seen:

@@ -159,7 +159,8 @@ class TypeEncoder:
 
     def _fresh_union(self, variants: tuple[RecordType, ...], name: str) -> tuple[SmtUnion, Bit]:
         tag, fits = numbers.fresh(added(name, "variant"), 0, len(variants) - 1)
-        records, fine = [], [fits]
+        records = []
+        fine = [fits]
         for position, variant in enumerate(variants):
             record, inside = self.fresh(variant, named(name, variant.name))
             assert isinstance(record, SmtRecord)

@@ -74,7 +74,8 @@ class TransitionUnrolling:
     @cached_property
     def transitions(self) -> tuple[Bit, ...]:
         """For each action: that it leads from `x` to `y`."""
-        inside, is_state = self.constraint.holds, self.system.is_state
+        inside = self.constraint.holds
+        is_state = self.system.is_state
         ways = ((inside, step.enabled, is_state(step.target, self.after)) for step in self.steps)
         return tuple(map(bits.every, ways))
 

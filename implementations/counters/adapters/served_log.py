@@ -93,7 +93,8 @@ class SharedCounterLogMap(ServedLogMap):
             yield self.step(line["event"].lower(), message=message, whole=shown)
 
     def _client(self, line: Line) -> Iterator[Line]:
-        node, message = line["node"], dict(line.get("message", {}))
+        node = line["node"]
+        message = dict(line.get("message", {}))
         state = {"finished": line["state"]["finished"], "result": line["state"]["value"]}
         match line["event"]:
             case "Start":
@@ -111,4 +112,5 @@ class SharedCounterLogMap(ServedLogMap):
                 yield self.step("finish", node, message=message, state=state)
 
 
-gossip, shared = GossipLogMap.log_map(), SharedCounterLogMap.log_map()
+gossip = GossipLogMap.log_map()
+shared = SharedCounterLogMap.log_map()

@@ -31,7 +31,8 @@ class SharedCounterSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. Logs are checked through restarts."""
-        server, none = self.sites["server"].core, core.Written("", 0, 0)
+        server = self.sites["server"].core
+        none = core.Written("", 0, 0)
         return {
             "value": server.value,
             "applied": self.each(lambda site: server.last.get(site.name, none).serial),

@@ -86,7 +86,8 @@ class ChunkLogMap(ServedLogMap):
         yield self.step("observe", whole={"log": log})
 
     def _at_server(self, event: str, node: str, line: Line) -> Line:
-        version, lengths = line["version"], self._lengths
+        version = line["version"]
+        lengths = self._lengths
         message: Line = {"version": version + 1}
         if event in ("NewVersion", "Clone"):
             current = self._announced.get(version)

@@ -102,7 +102,8 @@ class UpkeepSession(GfsSession):
 
     def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """Also the chunkserver's request for an extension."""
-        core, shown = site.core, dict(super().share(site))
+        core = site.core
+        shown = dict(super().share(site))
         lease = core.leases.get(HANDLE, PrimaryLease())
         if lease.asked_until is not None:
             shown["requested"] = max(lease.asked_until - core.now, 0)

@@ -29,7 +29,8 @@ class ChangRobertsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def recover(self, name: str, log: StorageLog) -> tuple[core.RingElector, tuple[()]]:
         """A process stores nothing."""
-        place, stands = self.names.index(name), name not in self.relays
+        place = self.names.index(name)
+        stands = name not in self.relays
         successor = self.names[place - 1]
         return core.RingElector(name, place, successor, initiator=stands, flaws=self.flaws), ()
 

@@ -22,7 +22,8 @@ class BullyLogMap(ServedLogMap):
 
     def steps(self, line: Line) -> Iterator[Line]:
         """See `ServedLogMap`."""
-        event, node = line["event"], line["node"]
+        event = line["event"]
+        node = line["node"]
         if event == "Start":
             yield from self.restart(node)
         elif "message" in line:
@@ -56,14 +57,18 @@ class RingLogMap(ServedLogMap):
 
     def steps(self, line: Line) -> Iterator[Line]:
         """See `ServedLogMap`."""
-        event, node = line["event"], line["node"]
+        event = line["event"]
+        node = line["node"]
         if event == "Start":
             yield from self.restart(node)
-            action, told = "wake", {}
+            action = "wake"
+            told = {}
         elif "message" in line:
-            action, told = f"receive_{event.lower()}", {"message": self._message(line["message"])}
+            action = f"receive_{event.lower()}"
+            told = {"message": self._message(line["message"])}
         elif event == "TimedOut" and line["sent"]:
-            action, told = "resend", {}
+            action = "resend"
+            told = {}
         else:
             return
         sent = [self._message(x["message"]) | {"to": self.names[x["to"]]} for x in line["sent"]]
@@ -74,4 +79,5 @@ class RingLogMap(ServedLogMap):
         return {name: self.names[fields[name]] for name in fields.keys() - {"number"}}
 
 
-bully, ring = BullyLogMap.log_map(), RingLogMap.log_map()
+bully = BullyLogMap.log_map()
+ring = RingLogMap.log_map()

@@ -19,7 +19,9 @@ from .. import database, files, messages
 from ..client import LockTimer
 from ..master import LockDelayTimer
 
-MASTER, FILES, LOCK = "master", "files", "lock"
+MASTER = "master"
+FILES = "files"
+LOCK = "lock"
 REPLICAS = "replica1", "replica2", "replica3"
 REQUESTS = {
     "acquire": locks.Lock(LOCK),
@@ -47,7 +49,9 @@ class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A core from its log."""
-        options, now, cell = self.options(), self.clocks.shows(name), self.vocabulary.others[:-1]
+        options = self.options()
+        now = self.clocks.shows(name)
+        cell = self.vocabulary.others[:-1]
         if name == MASTER:
             master = locks.LockMaster(options, database.CODEC.load(log), now=now)
             return master, tuple(master.take_over())
@@ -208,7 +212,8 @@ class CellSession(ChubbySession):
         if site.name in REPLICAS and site.core.raft.last_applied > self.committed[0]:
             self.committed = site.core.raft.last_applied, site.core.database.snapshot()
         if site.name in self.names and site.core.status is locks.Status.EXPIRED:
-            nonce, site.core = site.core.session, self.create(site.name)
+            nonce = site.core.session
+            site.core = self.create(site.name)
             self.feed(site.name, locks.Connect(nonce))
 
     def state(self) -> Mapping[str, Any]:

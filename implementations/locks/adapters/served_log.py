@@ -17,7 +17,8 @@ class ChubbyLogMap(ServedLogMap):
     The spec's sessions are open from the start, so opening one counts as a KeepAlive.
     """
 
-    nodes, crashes = "clients", "max_failovers"
+    nodes = "clients"
+    crashes = "max_failovers"
 
     def __init__(self, lines: list[Line]) -> None:
         """Size the instance."""
@@ -44,7 +45,8 @@ class ChubbyLogMap(ServedLogMap):
             "max_token": 1 + sum("change" in line for line in lines),
             "max_messages": 2 * len(lines),
         }
-        self._term, self._is_lost = 0, False
+        self._term = 0
+        self._is_lost = False
 
     def longest_wait(self) -> int:
         """See `ServedLogMap`."""
@@ -66,7 +68,9 @@ class ChubbyLogMap(ServedLogMap):
             yield from steps
 
     def _at_client(self, line: Line) -> Line:
-        event, client, lock = line["event"], line["core"], self._lock
+        event = line["event"]
+        client = line["core"]
+        lock = self._lock
         phase = (
             "holding" if lock in line["held"] else "waiting" if lock in line["wanted"] else "idle"
         )
@@ -78,9 +82,11 @@ class ChubbyLogMap(ServedLogMap):
         return self.step((_AT_CLIENT | _REQUESTS)[event], client, state=state)
 
     def _at_master(self, line: Line) -> Iterator[Line]:
-        event, change = line["event"], line.get("change")
+        event = line["event"]
+        change = line.get("change")
         if event == "TakeOver" and line["term"] > self._term:
-            self._term, self._is_lost = line["term"], False
+            self._term = line["term"]
+            self._is_lost = False
             yield from (self.step("fail"), self.step("take_over"))
         if event == "TakeOver" or line["term"] != self._term:
             return
@@ -102,7 +108,9 @@ class ChubbyLogMap(ServedLogMap):
         return self.step("expire", timer["client"]) if self._is_known(**timer) else None
 
     def _received(self, line: Line) -> Line | None:
-        event, client, message = line["event"], line["sender"], line["message"]
+        event = line["event"]
+        client = line["sender"]
+        message = line["message"]
         number = line["change"]["last_session"] if event == "Open" else message["session"]
         if not self._is_known(number, client) or message.get("lock", self._lock) != self._lock:
             return None

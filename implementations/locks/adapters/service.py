@@ -16,7 +16,9 @@ from ... import locks
 from .. import files
 from .. import service as core
 
-SERVICE, FILES, LOCK = "service", "files", "lock"
+SERVICE = "service"
+FILES = "files"
+LOCK = "lock"
 
 
 class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
@@ -83,7 +85,8 @@ class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
 
     def state(self) -> Mapping[str, Any]:
         """All variables of the spec. A lease is active while its timer runs."""
-        service, store = self.sites[SERVICE], self.sites[FILES]
+        service = self.sites[SERVICE]
+        store = self.sites[FILES]
         leases = [one for one in service.timers if isinstance(one, core.Lease)]
         stored = store.surviving(files.CODEC.load)
         return {

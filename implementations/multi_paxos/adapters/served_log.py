@@ -52,7 +52,9 @@ class _PaxosLogSplitter:
 
     def run(self, own: _Lines) -> Iterator[tuple[int, Line]]:
         """The steps of one slot, without those that a retransmission or a restart repeats."""
-        ballots, first, seen = _ballots(own), own[0][0], []
+        ballots = _ballots(own)
+        first = own[0][0]
+        seen = []
         if len(ballots) > _BALLOTS:
             beyond = f"more than {_BALLOTS} ballots in one slot"
             yield first, {"event": "Lead", "parameters": {"quorum": []}, "unmodelled": beyond}
@@ -76,7 +78,8 @@ class _SlotLogMap:
         self._inherits: set[int] = set()
 
     def translate(self, line: Line, log: _PaxosLogSplitter) -> Line:
-        event, node = line["event"], line["node"]
+        event = line["event"]
+        node = line["node"]
         ballot = self._ballots.index(tuple(line["ballot"])) if "ballot" in line else -1
         given: Line
         if event == "Promise":

@@ -20,7 +20,8 @@ class RaftClientHistory(CounterHistory):
 
     def see(self, site: NodeUnderTest, event: Any, effects: tuple[Any, ...]) -> None:
         """Note requests, and the effects that answer them."""
-        life, call = (site.name, site.crashes), -1
+        life = (site.name, site.crashes)
+        call = -1
         if type(event) is core.ClientRequest:
             call = self.call("add-and-get", 1)
         elif type(event) is core.ReadRequest:

@@ -33,14 +33,16 @@ class ReconfiguringCluster(RaftSession):
         if self.options().membership is core.MembershipMode.NONE or not {"value", "new"} & {*given}:
             super().step(given)
             return
-        known, shown = self.meanings, self.common["configurations"]
+        known = self.meanings
+        shown = self.common["configurations"]
         self.meanings = sessions.OpaqueValueBindings(dict(known.of), dict(known.value))
         try:
             self._bind_values(given)
             self.common["configurations"] = shown | self.meanings.of
             super().step(given)
         except (StepRefused, core.ProtocolError):
-            self.meanings, self.common["configurations"] = known, shown
+            self.meanings = known
+            self.common["configurations"] = shown
             raise
 
     def _bind_values(self, given: sessions.StepArguments) -> None:

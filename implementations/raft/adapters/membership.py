@@ -99,7 +99,8 @@ class MembershipSession(RaftSession):
     def tear(self, given: sessions.StepArguments) -> None:
         """Deliver entries and crash before the last record. Refused if recovery drops them."""
         letter = deepcopy(self.network).receive(given)
-        site, trial = self.sites[letter.to], deepcopy(self.sites[letter.to])
+        site = self.sites[letter.to]
+        trial = deepcopy(self.sites[letter.to])
         effects = trial.core.handle(core.Received(letter.sender, letter.message))
         records = tuple(one for one in effects if isinstance(one, core.Persist))[:-1]
         self.persist(trial, records)

@@ -58,12 +58,14 @@ class PreVoteSession(RaftSession):
     def state(self) -> Mapping[str, Any]:
         """Add the pre-votes, which the core keeps in `votes`, and their messages."""
         seen = super().state()
-        roles, votes = dict(seen["role"]), dict(seen["votes"])
+        roles = dict(seen["role"])
+        votes = dict(seen["votes"])
         pre_votes = dict.fromkeys(votes, ())
         for node, role in seen["role"].items():
             if role is core.RaftRole.PRE_CANDIDATE:
                 roles[node] = raft.Role.FOLLOWER
-                pre_votes[node], votes[node] = votes[node], ()
+                pre_votes[node] = votes[node]
+                votes[node] = ()
         enabled = self.parameters["pre_vote"]
         return {
             **seen,

@@ -44,7 +44,8 @@ class ReadsSession(RaftSession):
         options = replace(super().options(), reads=kind, no_op=False)
         if kind is not core.ReadMode.LEASE:
             return options
-        timeout, drift = self.parameters["election_timeout"], self.parameters["clock_drift"]
+        timeout = self.parameters["election_timeout"]
+        drift = self.parameters["clock_drift"]
         return replace(options, election_timeout=timeout, clock_drift=drift)
 
     def read(self, server: Any) -> None:

@@ -90,7 +90,8 @@ class _SpecNames:
         return found
 
     def translate(self, line: Line) -> Line:
-        event, node = line["event"], self._servers[line["node"]]
+        event = line["event"]
+        node = self._servers[line["node"]]
         step: Line = {"event": event, "node": node, "time": line["time"]}
         given: Line = {name: line[name] for name in ("term", "index") if name in line}
         if "entry" in line:

@@ -34,7 +34,8 @@ class ClientSession(RaftSession):
     def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Count executions. Filtering duplicates is left to the core."""
         if isinstance(effect, core.Apply):
-            executed, client = site.memory.get("machine", {}), effect.command.client
+            executed = site.memory.get("machine", {})
+            client = effect.command.client
             site.memory["machine"] = {**executed, client: executed.get(client, 0) + 1}
         super().carry_out_one(site, effect)
 

@@ -41,7 +41,9 @@ class MessageChecks(RaftState):
         if isinstance(message, AppendEntries):
             yield from (x.payload for x in message.entries if isinstance(x.payload, Command))
         elif isinstance(message, InstallSnapshot) and message.done:
-            part, known, data = message.part, self.arriving, b""
+            part = message.part
+            known = self.arriving
+            data = b""
             if known is not None and known.source == (sender, message.term, part.last_index):
                 data = bytes(known.data)
             data += part.data * (message.offset == len(data))

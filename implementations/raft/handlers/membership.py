@@ -53,7 +53,8 @@ class MembershipChanges(RaftState):
         if self.learner not in (None, name):
             raise LocalError(f"{self.learner!r} is catching up")
         self.require_fresh_names(self.configuration.adding(name))
-        self.learner, self.learner_goal = name, self.log.last_index
+        self.learner = name
+        self.learner_goal = self.log.last_index
 
     def _require_membership(self, kind: MembershipMode) -> None:
         if self.options.membership is not kind:

@@ -161,7 +161,8 @@ class ReplicationRules(CommitRules, SnapshotSending, LeadershipTransfer):
 
     def _decrement_next_index(self, progress: FollowerProgress, conflict: Conflict | None) -> bool:
         """Move nextIndex back by one, or as far as the hint says. Return True if it moved."""
-        before, lowest = progress.next_index, self.lowest_next_index(progress)
+        before = progress.next_index
+        lowest = self.lowest_next_index(progress)
         if conflict is not None and not lowest <= conflict.rejected < before:
             return False  # The rejection is outdated.
         if self._is_pipelined(progress):

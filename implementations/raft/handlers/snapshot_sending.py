@@ -18,13 +18,15 @@ class SnapshotSending(ReadOnlyQueries):
 
     def send_snapshot(self, peer: str) -> None:
         """Send the chunk that the follower expects."""
-        snapshot, progress = self.snapshot, self.progress[peer]
+        snapshot = self.snapshot
+        progress = self.progress[peer]
         assert snapshot is not None
         if progress.offset is None or progress.snapshot_index != snapshot.last_index:
             progress.offset = 0
             progress.snapshot_index = snapshot.last_index
             progress.in_flight = []
-        start, end = progress.offset, len(snapshot.data)
+        start = progress.offset
+        end = len(snapshot.data)
         if self.options.snapshot_chunk is not None:
             end = min(end, start + self.options.snapshot_chunk)
         part = replace(snapshot, data=snapshot.data[start:end])

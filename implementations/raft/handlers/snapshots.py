@@ -43,9 +43,11 @@ class CompactionRules(FollowerRules):
         self.see_term(message.term)
         part = message.part
         if not self.follow(sender, message):
-            offset, done = 0, False
+            offset = 0
+            done = False
         elif self.is_obsolete(part):
-            offset, done = message.offset, True
+            offset = message.offset
+            done = True
         else:
             data = self._write_chunk(sender, message)
             offset = len(data)
@@ -79,7 +81,8 @@ class CompactionRules(FollowerRules):
 
     def save_snapshot(self, snapshot: Snapshot) -> None:
         """Steps 5 to 7: retain the entries after a matching last entry, else discard the log."""
-        index, term = snapshot.last_index, snapshot.last_term
+        index = snapshot.last_index
+        term = snapshot.last_term
         matches = self.log.term_at(index) == term
         self.checkpoint(snapshot, self.log.after(index) if matches else RaftLog(index, term))
 

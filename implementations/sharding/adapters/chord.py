@@ -28,7 +28,9 @@ class ChordSession:
 
     def __init__(self, ids: int, length: int, flaws: tuple[str, ...]) -> None:
         """Start without a ring."""
-        self.ids, self.length, self.flaws = ids, length, flaws
+        self.ids = ids
+        self.length = length
+        self.flaws = flaws
         self.live: dict[int, ChordPeer] = {}
 
     def apply(self, label: Any, before: object, after: object) -> None:

@@ -48,7 +48,8 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def create(self, name: str) -> ChordPeer:
         """A peer whose nonce is the number of steps so far."""
-        ids, length = self.parameters["ids"], self.parameters["length"]
+        ids = self.parameters["ids"]
+        length = self.parameters["length"]
         return ChordPeer(int(name), ids, length, str(self.taken.total()), self.flaws)
 
     def concerned(self, given: StepArguments) -> str:

@@ -27,7 +27,8 @@ class StoreLogMap(ServedLogMap):
         super().__init__(lines)
         rings = [line for line in lines if line["event"] == "Publish"]
         self._real = busiest((line["arc"] for line in lines if line.get("rounds")), "arc")
-        self._members, copies = set(rings[0]["members"]), rings[0]["copies"]
+        self._members = set(rings[0]["members"])
+        copies = rings[0]["copies"]
         founders = sorted(self._members)
         later = [one for ring in rings for one in ring["members"] if one not in founders]
         # The spec's first node starts outside the ring, and only that one.
@@ -55,11 +56,13 @@ class StoreLogMap(ServedLogMap):
 
     def steps(self, line: Line) -> Iterator[Line]:
         """See `ServedLogMap`."""
-        event, node = line["event"], line["node"]
+        event = line["event"]
+        node = line["node"]
         if not {node, line.get("sender", node)} <= self.names.keys():
             return
         if event == "Publish":
-            members, before = set(line["members"]), self._members
+            members = set(line["members"])
+            before = self._members
             self._members = members
             if members - self.names.keys():
                 self.unmodelled = "a second new node"
@@ -73,9 +76,11 @@ class StoreLogMap(ServedLogMap):
             yield from self._in_arc(event, node, line)
 
     def _in_arc(self, event: str, node: str, line: Line) -> Iterator[Line]:
-        arc, number = {"arc": self._arc}, self._held[node]
+        arc = {"arc": self._arc}
+        number = self._held[node]
         if event in _DELIVERIES:
-            sender, message = line["sender"], {**line["message"], **arc}
+            sender = line["sender"]
+            message = {**line["message"], **arc}
             if event == "Fetch":
                 self._offered[node, message["epoch"], line["epoch"]] = number
             elif event == "Offer":

@@ -79,7 +79,8 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.arcs: int = self.parameters["arcs"]
         self.asked: dict[str, tuple[int, int]] = {}  # A request's arc, and `latest` at its start.
         self.latest = dict.fromkeys(range(self.arcs), 0)
-        self.served, self.stale = dict(self.latest), False
+        self.served = dict(self.latest)
+        self.stale = False
         self.tokens: list[str] = []
         layout = self.parameters["layout"]
         for name in self.names:
@@ -105,7 +106,8 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         # A simulation ignores bounds, and would change the ring faster than any arc can move.
         if len(self.members) > self.parameters["max_version"] and self.unsettled():
             raise StepRefused("beyond max_version, the administrator waits for hand-overs")
-        size, copies = len(self.tokens), self.parameters["copies"]
+        size = len(self.tokens)
+        copies = self.parameters["copies"]
         owners = {at * CIRCLE // size - 1: name for at, name in enumerate(self.tokens, 1)}
         tokens = TokenPlacement(owners, arcs=self.arcs, copies=copies, flaws=self.flaws)
         self.feed(_DIRECTORY, Publish(tokens.ring(members, len(self.members))))
@@ -124,14 +126,16 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         replica = self.sites[name].core.replicas[arc]
         if not (self.sites[name].up and replica.owns) or replica.waiting:
             raise StepRefused(f"{name} cannot begin a round")
-        number, key = str(len(self.asked) + 1), _key(arc, self.arcs)
+        number = str(len(self.asked) + 1)
+        key = _key(arc, self.arcs)
         self.asked[number] = arc, self.latest[arc]
         self.feed(name, Write(number, key, number) if writes else Read(number, key))
 
     def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Note the answers that clients get."""
         if isinstance(effect, Done):
-            (arc, floor), value = self.asked[effect.request], int(effect.value or 0)
+            arc, floor = self.asked[effect.request]
+            value = int(effect.value or 0)
             self.stale |= value < floor
             self.latest[arc] = max(self.latest[arc], value)
             self.served[arc] = max(self.served[arc], site.core.replicas[arc].epoch)
@@ -174,7 +178,8 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def _views(self) -> list[SimpleNamespace]:
         """The directory's rings, with the epochs that a node derives from them."""
         views = self.sites[_DIRECTORY].core.views
-        replicas, shown = StoreNode("", views[:1]).replicas, []
+        replicas = StoreNode("", views[:1]).replicas
+        shown = []
         for members, view in zip(self.members, views, strict=True):
             for one in replicas:
                 one.enter(view)

@@ -44,7 +44,8 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def recover(self, name: str, log: StorageLog) -> tuple[object, tuple[core.Effect, ...]]:
         """A coordinator or a participant, from its log."""
-        records, total = core.load(log), self.parameters["total_recovery"]
+        records = core.load(log)
+        total = self.parameters["total_recovery"]
         if name == C:
             return core.Coordinator.recover(C, records, flaws=self.flaws, total_recovery=total)
         return core.Participant.recover(name, records, flaws=self.flaws)

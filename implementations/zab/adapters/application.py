@@ -51,7 +51,8 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
 
     def broadcast(self, given: sessions.StepArguments) -> None:
         """Broadcast the next number. It counts even if the server crashes within the step."""
-        name, value = given["server"].name, str(len(self.common["broadcasts"]) + 1)
+        name = given["server"].name
+        value = str(len(self.common["broadcasts"]) + 1)
         memory = self.replica(name).memory
         known = len(memory)
         try:
@@ -67,7 +68,8 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
             case core.Deliver(transaction):
                 self.delivered[name] += (transaction,)
             case core.Ready(epoch):
-                initial, delivered = tuple(self.replica(name).memory), self.delivered[name]
+                initial = tuple(self.replica(name).memory)
+                delivered = self.delivered[name]
                 self.common["primaries"] += (PrimaryRecord(name, epoch, initial, delivered),)
             case core.Rejected():
                 self.common["rejected"] = True

@@ -29,7 +29,8 @@ class ElectionSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def look(self, server: Any, epoch: int, zxid: int) -> None:
         """Begin a round. No replica runs here, so a server's history stays the same."""
-        event, memory = core.Look(epoch, core.Zxid(0, zxid)), self.sites[server.name].memory
+        event = core.Look(epoch, core.Zxid(0, zxid))
+        memory = self.sites[server.name].memory
         if memory.setdefault("look", event) != event:
             raise StepRefused(f"{server.name} has another history")
         self.feed(server.name, event)

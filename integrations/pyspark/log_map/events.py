@@ -114,7 +114,8 @@ def _event(line: Line) -> Event | None:
         case "JobEnd" if line["Job Result"]["Result"] == "JobSucceeded":
             return JobEnd(job)
         case "StageSubmitted" | "StageCompleted" as name:
-            info, ended = line["Stage Info"], name == "StageCompleted"
+            info = line["Stage Info"]
+            ended = name == "StageCompleted"
             return StageEvent(StageInfo.of(info), ended, "Failure Reason" in info)
         case "ExecutorAdded" | "ExecutorRemoved" as name:
             time = _time(line.get("Timestamp"))
@@ -125,7 +126,8 @@ def _event(line: Line) -> Event | None:
 
 
 def _task(line: Line, end: Line | None) -> TaskEvent:
-    info, reason = line["Task Info"], "" if end is None else end["Reason"]
+    info = line["Task Info"]
+    reason = "" if end is None else end["Reason"]
     if end is not None and reason not in _REASONS:
         raise ValueError(f"a task that ends with {reason} is not modelled")
     partition = None if info.get("Partition ID", -1) == -1 else natural(info["Partition ID"])
@@ -153,7 +155,8 @@ def _configuration(properties: Mapping[str, object]) -> ShuffleConfiguration:
     def value(key: str, default: str = "false") -> str:
         return str(properties.get(f"spark.{key}", default)).strip().lower()
 
-    manager, store = value("shuffle.manager", "sort"), value("shuffle.sort.io.plugin.class", "")
+    manager = value("shuffle.manager", "sort")
+    store = value("shuffle.sort.io.plugin.class", "")
     elsewhere = (
         value("storage.decommission.enabled") == "true"
         or manager.rpartition(".")[2] not in ("sort", "tungsten-sort", "sortshufflemanager")

@@ -53,7 +53,8 @@ class StageInfo:
     @classmethod
     def of(cls, info: Line) -> StageInfo:
         """Raises KeyError, TypeError."""
-        rdds, parents = info.get("RDD Info", ()), info.get("Parent IDs")
+        rdds = info.get("RDD Info", ())
+        parents = info.get("Parent IDs")
         kept = [one for one in rdds if one.get("Storage Level", {}).keys() & _STORES]
         return cls(
             natural(info["Stage ID"]),
@@ -100,7 +101,8 @@ class StageGraph:
         if stage.needed is None and stage.same_as is None:
             tasks = stage.size if info.tasks is None else info.tasks
             if is_result or tasks >= stage.size:
-                stage.is_result, stage.needed = is_result, tasks
+                stage.is_result = is_result
+                stage.needed = tasks
                 if not is_result:
                     self._shuffles.setdefault(stage.key, []).append(stage)
             elif (earlier := self.source(info.number)) is not stage:
@@ -128,11 +130,13 @@ class StageGraph:
 
     def reads(self, info: StageInfo) -> list[SparkStage]:
         """The stages that an attempt certainly reads: none behind an RDD that may be cached."""
-        stage, attempt = self.known[info.number], (info.number, info.attempt)
+        stage = self.known[info.number]
+        attempt = (info.number, info.attempt)
         parents = [self.source(one) for one in stage.parents if one in self.known]
         cached = {one for one in stage.persisted if self._first_seen.get(one, attempt) != attempt}
         if cached:
-            reached, todo = set(), [next(iter(stage.rdds))]
+            reached = set()
+            todo = [next(iter(stage.rdds))]
             while todo:
                 if (rdd := todo.pop()) not in reached:
                     reached.add(rdd)

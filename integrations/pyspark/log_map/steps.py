@@ -188,7 +188,8 @@ class _SparkApplication:
         task_set = self._sets.get((task.stage, task.stage_attempt)) or self._submit(
             StageInfo.of({"Stage ID": task.stage, "Stage Attempt ID": task.stage_attempt})
         )
-        stage, partition = task_set.stage, _partition(task, task_set)
+        stage = task_set.stage
+        partition = _partition(task, task_set)
         worker = self._worker(task.executor)
         attempt = {"task_set": task_set.value, "partition": partition, "worker": worker}
         task_set.running[partition] += -1 if task.reason else 1
@@ -198,7 +199,8 @@ class _SparkApplication:
         match task.reason:
             case "":
                 backup = task.speculative or self._stragglers[stage.number, partition] > 0
-                name, more = "task_started", {"backup": backup or self._stages.is_mixed(stage)}
+                name = "task_started"
+                more = {"backup": backup or self._stages.is_mixed(stage)}
             case "Success":
                 stage.copies[partition] = task.executor
                 name = "task_succeeded"
@@ -206,7 +208,8 @@ class _SparkApplication:
                 return self._lose(task.executor, number)
             case "FetchFailed" if task.source and not (task_set.ended or self._elsewhere):
                 self._forget(task.source)
-                name, more = "fetch_failed", {"source": self._worker(task.source)}
+                name = "fetch_failed"
+                more = {"source": self._worker(task.source)}
             case "FetchFailed":
                 name = "location_missing"
             case "TaskCommitDenied" if not task_set.ended:

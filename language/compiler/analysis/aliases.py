@@ -107,7 +107,8 @@ def as_element(facts: Facts) -> Facts:
 
 def together(unit: CompileUnit, parts: Iterable[Facts]) -> Facts:
     """The facts that a value gets from its parts, two of which may hold one object."""
-    found, met = set[Fact](), set[Root]()
+    found = set[Fact]()
+    met = set[Root]()
     for part in parts:
         copied = (one for one in part if isinstance(one, CopiedObjects))
         homes = {at[0] for one in copied for at in unit[AliasTable].places.get(one, ())}
@@ -231,7 +232,8 @@ def declared(kind: types.Type) -> Facts:
 
 
 def _of_operator(unit: CompileUnit, expr: Apply) -> Facts:
-    op, args = expr.op, expr.args
+    op = expr.op
+    args = expr.args
     if op in (Op.COERCE, Op.NARROW, Op.IF):
         return _NONE.union(*(facts_of(unit, arg) for arg in args))
     if op is Op.FIELD and isinstance(args[0].type, types.DictType):  # its keys, or a copy
@@ -268,7 +270,8 @@ def path_of(unit: CompileUnit, expr: Expr) -> Expr | None:
         case Apply(op=Op.COERCE, args=(inner,)):
             return path_of(unit, inner)
         case Apply(op=Op.IF, args=(test, then, orelse)):
-            one, other = path_of(unit, then), path_of(unit, orelse)
+            one = path_of(unit, then)
+            other = path_of(unit, orelse)
             if isinstance(orelse, Const):  # `d.get(k)`
                 return one and replace(expr, args=(test, one, orelse))
             return one and other and replace(expr, args=(test, one, other))
@@ -325,7 +328,8 @@ def key_roots(path: Expr) -> set[Root]:
     """The roots that the keys and conditions of a path read."""
     if not isinstance(path, Apply):
         return set()
-    keys, outer = path.args[1:], path.args[:1]
+    keys = path.args[1:]
+    outer = path.args[:1]
     if path.op is Op.IF:
         # The test of `d.get(k)` changes only if the entry is replaced.
         keys, outer = () if _is_get(path) else outer, keys
@@ -355,7 +359,8 @@ def note_change(
     """
     if unit.routes:
         note_moved(unit, at, span)
-    root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
+    root = at[0]
+    whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
     table = unit[AliasTable]
     concerned = {root, *table.linked.get(root, ())}
     for local, facts in table.facts.items():
@@ -403,7 +408,8 @@ def note_alias(unit: CompileUnit, local: str, value: Expr) -> None:
     if not holds_live(value.type):
         note_rebound(unit, local)
         return
-    facts, path = facts_of(unit, value), path_of(unit, value)
+    facts = facts_of(unit, value)
+    path = path_of(unit, value)
     link: Fact = UNLINKED
     if path is not None and local not in (read := locals_read(path)):
         if path not in unit[AliasTable].links:

@@ -20,8 +20,9 @@ Step = int | str
 Facts = frozenset[tuple[tuple[Step, ...], "str | BoxedClass"]]
 """The classes that the parts of a value may have, each with the steps that lead to the part."""
 
-EACH, KEY = "each", "key"
-"""The steps to any element or value, and to any key. The step to a field is its position."""
+# The steps to any element or value, and to any key. The step to a field is its position.
+EACH = "each"
+KEY = "key"
 
 OWN = "own"
 """The class of `Set`, `Seq` and `Map`, which mix with all others and convert their parts."""
@@ -119,7 +120,8 @@ class ClassFlowAnalysis:
         self._finished = False
         self._run(root)
         # An operand may not be in the tree: it was folded away, or translated twice.
-        self._locals, self._finished = dict(self._ever), True
+        self._locals = dict(self._ever)
+        self._finished = True
 
     def of(self, expr: nodes.Expr) -> Facts:
         """The facts of an expression, over all its evaluations."""
@@ -138,7 +140,8 @@ class ClassFlowAnalysis:
             self._value(node.condition)
             before = dict(self._locals)
             self._run(node.then)
-            then, self._locals = self._locals, before
+            then = self._locals
+            self._locals = before
             self._run(node.orelse)
             self._merge(then)
         elif kind is nodes.For:

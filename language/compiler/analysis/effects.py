@@ -31,7 +31,8 @@ CHANGING = frozenset({
 })  # fmt: skip
 """Methods that change a collection in place."""
 _CHANGING_FIRST = bisect.insort_left, bisect.insort_right, *HEAP_FUNCTIONS
-_ACTING, _PATHS = (ast.Call, ast.NamedExpr), (ast.Attribute, ast.Subscript)
+_ACTING = (ast.Call, ast.NamedExpr)
+_PATHS = (ast.Attribute, ast.Subscript)
 _STEERING = declarations.choose, declarations.require, declarations.within
 
 
@@ -60,7 +61,8 @@ class WriteEffect(NamedTuple):
     depth: int = 0
 
 
-GUARD, CHOICE = WriteEffect(None), WriteEffect(None, 1)
+GUARD = WriteEffect(None)
+CHOICE = WriteEffect(None, 1)
 
 
 def attributes_among(roots: Iterable[object]) -> set[str]:
@@ -114,9 +116,11 @@ def _own(
         return frozenset([position_of(target)] if stored and isinstance(target, ast.expr) else [])
     # The wrappers that one decorator makes have the same syntax, but call different functions.
     key = (function if is_wrapper(function) else body.shape.spec), node
-    known, pending = body.sources.effects, body.sources.pending
+    known = body.sources.effects
+    pending = body.sources.pending
     if key not in known:
-        known[key], count = frozenset(), len(known)
+        count = len(known)
+        known[key] = frozenset()
         pending[key] = False
         try:
             known[key] = frozenset(_of_call(body, function, within, node))
@@ -159,7 +163,8 @@ def _of_call(
             while not any(inner.name == name for inner in _nested(within)):
                 if (outer := getattr(function, "enclosing", None)) is None:
                     break
-                function, within = outer.function, outer.node
+                function = outer.function
+                within = outer.node
             for inner in _nested(within):
                 if inner.name == name:
                     yield from _of_helper(body, function, within, inner)

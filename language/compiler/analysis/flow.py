@@ -37,7 +37,8 @@ class BranchFlow:
         self._body.narrowed = {**self._narrowed, **learnt}
         unit.defined = set(self._defined)
         now = unit[AliasTable]
-        now.stale, (now.facts, now.orders, now.places) = dict(self._stale), map(dict, self._known)
+        now.stale = dict(self._stale)
+        now.facts, now.orders, now.places = map(dict, self._known)
         unit.flow = None if self._types is None else dict(self._types)
 
     def restore_links(self) -> set[str]:
@@ -74,12 +75,15 @@ class BranchFlow:
         """Keep the facts that hold at the end of every arm that does not return."""
         unit = self._body.unit
         first = self._ends[0] if self._ends else (self._narrowed, self._defined)
-        narrowed, defined = dict(first[0]), set(first[1])
+        narrowed = dict(first[0])
+        defined = set(first[1])
         for other, names in self._ends[1:]:
             narrowed = {k: t for k, t in narrowed.items() if other.get(k) == t}
             defined &= names
-        self._body.narrowed, unit.defined = narrowed, defined
+        self._body.narrowed = narrowed
+        unit.defined = defined
         now = unit[AliasTable]
-        now.stale, (now.facts, now.orders, now.places) = self._all_stale, self._all_known
+        now.stale = self._all_stale
+        now.facts, now.orders, now.places = self._all_known
         if self._types is not None:
             unit.flow = {**self._types, **self._all_types}

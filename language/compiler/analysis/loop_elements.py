@@ -49,7 +49,8 @@ class LoopElement:
 
     def has(self, value: Expr) -> bool:
         """True for the element of this round, or a part of it."""
-        unit, own = self.body.unit, self.body.names.get(self.name)
+        unit = self.body.unit
+        own = self.body.names.get(self.name)
         paths = [isinstance(one, Expr) and aliases.path_of(unit, one) for one in (own, value)]
         if not (isinstance(own, Local) and paths[0] and paths[1]):
             return False
@@ -67,7 +68,8 @@ def each_round(unit: CompileUnit, turn: LoopElement | None) -> Iterator[None]:
     """Translate one pass through the body of a loop."""
     outer = unit[EnclosingLoopElements].around
     if turn:
-        turn.earlier, turn.now = turn.earlier | turn.now, set()
+        turn.earlier = turn.earlier | turn.now
+        turn.now = set()
         unit[EnclosingLoopElements].around = [*outer, turn]
     try:
         yield

@@ -21,8 +21,10 @@ from ..core.builder import Builder
 from ..core.context import CompileUnit, LoopKey
 from ..core.typing_rules import without_none
 
-_LOOSE, _FIXED = frozenset({OrderFact.LOOSE}), frozenset({OrderFact.FIXED})
-_COUNTED, _NATIVE = frozenset({OrderFact.COUNTED}), frozenset({OrderFact.LOOSE, OrderFact.NATIVE})
+_LOOSE = frozenset({OrderFact.LOOSE})
+_FIXED = frozenset({OrderFact.FIXED})
+_COUNTED = frozenset({OrderFact.COUNTED})
+_NATIVE = frozenset({OrderFact.LOOSE, OrderFact.NATIVE})
 
 
 class OrderTracker:

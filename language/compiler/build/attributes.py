@@ -37,7 +37,8 @@ def attribute(body: Builder, node: ast.Attribute, _: types.Type | None) -> Expr:
 
 
 def _spec_attribute(body: Builder, base: SpecReference, node: ast.Attribute) -> Expr:
-    shape, name = body.shape, node.attr
+    shape = body.shape
+    name = node.attr
     if name in shape.variables and not base.state:
         hooks.refuse_cached_state(body, node)
         advice = "what is true of a state is an @invariant, or a @constraint"

@@ -96,7 +96,8 @@ def _call_method(body: Builder, function: ast.Attribute, node: ast.Call) -> Expr
     base = read(body, function.value)
     if (inner := hooks.mixed_collection(body, base, function.value, function.attr)) is not base:
         function = edited(function, value=symbols.named(body, inner, function.value))
-        base, node = inner, edited(node, func=function)
+        base = inner
+        node = edited(node, func=function)
     if hasattr(str, function.attr):
         base = construct.plain_part(base, construct.TEXT)
     if typed_dict(base.type) and function.attr == "get":

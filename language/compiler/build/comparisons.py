@@ -265,7 +265,8 @@ def _order(
     body: Builder, operator: ast.cmpop, left: ast.expr, right: ast.expr, node: ast.expr
 ) -> Expr:
     a, b = hooks.compared_operands(body, operator, left, right)
-    a, b = none_checks.present(body, a, left), none_checks.present(body, b, right)
+    a = none_checks.present(body, a, left)
+    b = none_checks.present(body, b, right)
     a, b = enumerations.beside_int(body, a, b)
     if own := hooks.special_comparison(body, operator, a, b, node):
         return own
@@ -283,7 +284,8 @@ def ordered(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> E
         left, right = (hooks.sort_key(body, one, op, node) for one in (left, right))
     class_uses.compared(body, left, right, node)
     if not any(map(construct.may_be_infinite, (left, right))):
-        left, right = _comparable(body, left, node), _comparable(body, right, node)
+        left = _comparable(body, left, node)
+        right = _comparable(body, right, node)
         left, right = construct.plain_part(left, right.type), construct.plain_part(right, left.type)
     a, b = body.unify(*arithmetic.compared(body, left, right, node), node)
     span = body.span(node)

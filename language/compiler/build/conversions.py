@@ -109,7 +109,8 @@ def stored_as(body: Builder, expr: Expr, kind: Type, node: ast.expr, label: str)
 
     match node, expr, kind:
         case ast.IfExp(), Apply(op=Op.IF, args=(test, then, orelse)), _:
-            then, orelse = part(then, kind, node.body), part(orelse, kind, node.orelse)
+            then = part(then, kind, node.body)
+            orelse = part(orelse, kind, node.orelse)
             return construct.conditional(test, then, orelse, expr.span)
         case (
             (ast.Set(elts=nodes) | ast.List(elts=nodes)),

@@ -56,7 +56,8 @@ _READING = frozenset({ast.Name, ast.Attribute, ast.Subscript})
 def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := EXPRESSIONS.get(type(node)):
-        unit, form = body.unit, type(node)
+        unit = body.unit
+        form = type(node)
         claims = unit[ChecksKeptFromFolding].assertions + unit[ChecksKeptFromFolding].late_reads
         value = translator(body, node, expected)
         if SpecFeature.CHAINS in body.shape.resolver.features:

@@ -36,7 +36,8 @@ from ..values.comprehensions import element_type
 from ..variables import local_variables
 from ..variables.widening import passes
 
-_TRUE, _FALSE = construct.truth(True), construct.truth(False)
+_TRUE = construct.truth(True)
+_FALSE = construct.truth(False)
 
 
 class _NormalLoopExit(ast.Break):
@@ -93,11 +94,13 @@ def loop(
     body: Builder, node: ast.For | ast.While, rest: Sequence[ast.stmt], result: str | None
 ) -> tuple[list[Stmt], bool]:
     """Translate a loop and the statements after it. True if every way through them jumps."""
-    unit, outer = body.unit, body.loop
+    unit = body.unit
+    outer = body.loop
     flags = [unit.fresh(name) for name in ("returned", "broken", "finished")]
     current = LoopContext(node, outer.result if outer else result, flags[0], flags[1], flags[2])
     current.carried = {name: unit.fresh(name) for name in _carried(body, node)}
-    earlier, errors = frozenset(unit.names), body.errors
+    earlier = frozenset(unit.names)
+    errors = body.errors
     plain = _counted(body, node) if isinstance(node, ast.While) else node
     body.loop = current
     try:
@@ -142,7 +145,8 @@ def _carried(body: Builder, node: ast.For | ast.While) -> list[str]:
 def _counted(body: Builder, node: ast.While) -> ast.For:
     """A `while` as a loop over its rounds, and one more in which the test has to be false."""
     usual = symbols.CHOOSING_LIMIT if CHOICE in effects_of(body, node) else symbols.WHILE_LIMIT
-    shape, limit = body.shape, symbols.limit_of(body, node.test, usual)
+    shape = body.shape
+    limit = symbols.limit_of(body, node.test, usual)
     shape.while_limits[body.file.path, node.lineno] = limit
     number = body.new_name(node.test, "round")
     check = LoopLimitCheck(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))
@@ -155,12 +159,14 @@ def _arms(
     body: Builder, current: LoopContext, used: list[str], rest: Sequence[ast.stmt], result: Result
 ) -> tuple[dict[str, list[Stmt]], bool]:
     """The code after a loop, by the flag that leads there. The key "" is for all other cases."""
-    node, unit = current.node, body.unit
+    node = current.node
+    unit = body.unit
     arms = {current.returned: returns.returned(body, node)} if current.returned in used else {}
     exits = {} if _is_endless(node) else {"": [*node.orelse, *rest]}
     if current.broken in used and (node.orelse or _is_endless(node)):
         exits = {current.broken: list(rest), **exits}
-    flow, all_ended = BranchFlow(body), True
+    flow = BranchFlow(body)
+    all_ended = True
     for flag, nodes in exits.items():
         flow.enter({})
         if flag == current.broken or current.broken not in exits:
@@ -203,7 +209,8 @@ def _flagged(
         inner = made.body
         match inner:
             case (If(test, then, ()),):  # the form that `ir/analysis/order_conditions.py` knows
-                going, inner = [*going, test], then
+                going = [*going, test]
+                inner = then
         turn = If(construct.junction(Op.AND, going), inner, (), made.span)
         out.append(replace(made, body=(turn,)))
     else:
@@ -235,10 +242,12 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
     watch = loop_sources.LoopMutationCheck(body, node, source)
     turn = hooks.loop_element(body, node, source)
     names = dict(body.names)
-    taken, ruled_out = dict(body.unit.names), set(body.unit.ruled_out)
+    taken = dict(body.unit.names)
+    ruled_out = set(body.unit.ruled_out)
     statements: list[Stmt] = []
     for _ in passes(body, node, most_elements(source.type), names):
-        body.unit.names, body.unit.ruled_out = dict(taken), set(ruled_out)
+        body.unit.names = dict(taken)
+        body.unit.ruled_out = set(ruled_out)
         local = Local(element_type(source), body.unit.fresh("_".join(bound)))
         body.names = dict(names)
         statements = []

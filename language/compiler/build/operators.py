@@ -43,7 +43,8 @@ def binary_operator(body: Builder, node: ast.BinOp, expected: Type | None) -> Ex
         return body.translate(merged, expected)
     displays = (ast.Set, ast.List, ast.SetComp)
     if isinstance(node.left, ast.List) and isinstance(node.op, ast.Mult):
-        left, right = body.translate(node.left, expected), body.expression(node.right)
+        left = body.translate(node.left, expected)
+        right = body.expression(node.right)
     elif isinstance(node.left, displays) and not isinstance(node.right, displays):
         right = body.expression(node.right)
         left = body.translate(node.left, right.type)
@@ -117,7 +118,8 @@ def _coerced(
     body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
 ) -> tuple[Expr, Expr]:
     """Two operands, a member as its int, and a tuple beside a sequence as a sequence."""
-    left, right = enumerations.as_number(body, left), enumerations.as_number(body, right)
+    left = enumerations.as_number(body, left)
+    right = enumerations.as_number(body, right)
     return tuples.alike(body, left, right, node)
 
 
@@ -149,7 +151,8 @@ def conditional(body: Builder, node: ast.IfExp, expected: Type | None) -> Expr:
     if join(then.type, orelse.type) is None and (
         kind := hooks.mixed_type(body, [then.type, orelse.type], node)
     ):
-        then, orelse = body.coerce(then, kind, node), body.coerce(orelse, kind, node)
+        then = body.coerce(then, kind, node)
+        orelse = body.coerce(orelse, kind, node)
     then, orelse = body.unify(then, orelse, node)
     return construct.conditional(test, then, orelse, body.span(node))
 
@@ -189,7 +192,8 @@ def _signed(body: Builder, node: ast.UnaryOp) -> Expr:
     value = none_checks.operand(body, node.operand)
     if handler := tables.SIGNS.get((tables.operand_class(body, value), type(node.op))):
         return handler(body, value, node)
-    number, steps = body.require_int(value, node.operand), arithmetic.IntExprBuilder(body, node)
+    number = body.require_int(value, node.operand)
+    steps = arithmetic.IntExprBuilder(body, node)
     if isinstance(node.op, ast.Invert):
         return steps.apply(Op.SUB, -1, number)
     return steps.apply(Op.NEG, number) if isinstance(node.op, ast.USub) else number

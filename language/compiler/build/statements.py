@@ -48,7 +48,8 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     """
     out: list[Stmt] = []
     released = body.states[retyping.RetypedLocals].names
-    dead, count = body.unit.dead, len(released)
+    dead = body.unit.dead
+    count = len(released)
     try:
         for position, written in enumerate(nodes):
             try:
@@ -299,7 +300,8 @@ def _if(
         reached = not contradictory(learnt)
         dead = isinstance(test, Const) and test.value is not outcome
         if dead:
-            statements, ended = _unreached(body, nodes, result), True
+            statements = _unreached(body, nodes, result)
+            ended = True
         else:
             statements, ended = block(body, [*nodes, *rest], result) if reached else ([], True)
         entry.leave(ended)
@@ -315,7 +317,9 @@ def _if(
     if not then and not orelse:
         return eager_operands.evaluated(body, [test]), ended
     if not then:
-        test, then, orelse = construct.negation(test), orelse, ()
+        test = construct.negation(test)
+        then = orelse
+        orelse = ()
     return [If(test, then, orelse, body.span(node))], ended
 
 

@@ -52,7 +52,8 @@ def _with_local(body: Builder, value: Expr, node: ast.expr, use: Callable[[Expr]
 
 
 def _truth(body: Builder, value: Expr, node: ast.expr) -> Expr:
-    span, kind = body.span(node), value.type
+    span = body.span(node)
+    kind = value.type
     match kind:
         case types.BoolType():
             return value
@@ -126,7 +127,8 @@ def bool_operator(body: Builder, node: ast.BoolOp, expected: types.Type | None) 
 
 
 def _either(body: Builder, first: Expr, second: Expr, node: ast.BoolOp) -> Expr:
-    span, is_or = body.span(node), isinstance(node.op, ast.Or)
+    span = body.span(node)
+    is_or = isinstance(node.op, ast.Or)
     if body.unit.is_blank(first):
         return second if is_or else first
 

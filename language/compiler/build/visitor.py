@@ -83,9 +83,16 @@ class DeclarationBuilder(DispatchingBuilder):
         unit: CompileUnit,
         span: Any,
     ) -> None:
-        self.shape, self.sources, self.sink = shape, sources, sink
-        self.unit, self.names, self.narrowed = unit, {}, {}
-        self._place, self.failed, self.interim, self.states = span, set(), {}, AnalysisStates()
+        self.shape = shape
+        self.sources = sources
+        self.sink = sink
+        self.unit = unit
+        self.names = {}
+        self.narrowed = {}
+        self._place = span
+        self.failed = set()
+        self.interim = {}
+        self.states = AnalysisStates()
 
     def span(self, node: ast.AST) -> Any:
         """The declaration, whatever the node."""

@@ -23,13 +23,17 @@ class IteratedDicts:
 
 def by_key(body: Builder, node: ast.For) -> ast.For:
     """A loop over a dict as a loop over its keys. Any other loop stays as it is."""
-    source, view, live = node.iter, "", True
+    source = node.iter
+    view = ""
+    live = True
     match source:
         case ast.Call(ast.Name("list" | "tuple"), [inner], []):
-            source, live = inner, False
+            source = inner
+            live = False
     match source:
         case ast.Call(ast.Attribute(inner, name), [], []) if name in VIEWS:
-            source, view = inner, name
+            source = inner
+            view = name
     if not view and SpecFeature.DICTS not in body.shape.resolver.features:
         return node
     if symbols.constant_named(body, source):

@@ -131,16 +131,19 @@ def _through(
     constants.refuse_change(body, path)
     path = none_checks.with_named_keys(body, path)
     first = none_checks.checked_path(body, path if itself else getattr(path, "value", path))
-    given, path = path, path_aliases.followed(body, path)
+    given = path
+    path = path_aliases.followed(body, path)
     root = root_of(path)
     if not isinstance(root, ast.IfExp):
         whole = path if itself else getattr(path, "value", path)
         with loop_elements.changing(body, given):
             return [*first, *none_checks.checked_path(body, whole), *make(path)]
-    test, narrowed = body.condition(root.test), dict(body.narrowed)
+    test = body.condition(root.test)
+    narrowed = dict(body.narrowed)
     body.narrowed = narrowed | (path_aliases.NARROWINGS.get(root.body) or {})
     then = _through(body, with_root(path, root.body), make, itself)
-    kept, body.narrowed = body.narrowed, narrowed | (path_aliases.NARROWINGS.get(root.orelse) or {})
+    kept = body.narrowed
+    body.narrowed = narrowed | (path_aliases.NARROWINGS.get(root.orelse) or {})
     orelse = _through(body, with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
     return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]
@@ -150,7 +153,8 @@ def _through(
 def _writing(body: Builder, path: ast.expr, *more: str) -> Iterator[None]:
     """Tell `aliases.note_change` which part the stores within stand for."""
     table = body.unit[AliasTable]
-    before, table.writing = table.writing, (*symbols.position(body, path), *more)
+    before = table.writing
+    table.writing = (*symbols.position(body, path), *more)
     try:
         yield
     finally:
@@ -211,7 +215,8 @@ def _delete(body: Builder, node: ast.Delete, target: ast.expr, plain: Plain) -> 
 
 def _is_rebound(body: Builder, name: ast.Name) -> bool:
     """True if `name += ...` makes a new value, as it does for a tuple or a frozenset."""
-    unit, value = body.unit, stores.read(body, name)
+    unit = body.unit
+    value = stores.read(body, name)
     if FROZEN not in aliases.facts_of(unit, value):
         return False
     # If it may be either, that makes no difference without another name.
@@ -227,7 +232,8 @@ def _has_one_name(body: Builder, value: Expr) -> bool:
 
 def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plain) -> list[Stmt]:
     old = stores.read(body, target)
-    named, state = isinstance(node.target, ast.Name), symbols.in_state(body, target)
+    named = isinstance(node.target, ast.Name)
+    state = symbols.in_state(body, target)
     collection = isinstance(old.type, SetType | SeqType)
     builtin = getattr(old.type, "spelled", "") in ("set", "list", "deque")
     whole = node.target.value if isinstance(node.target, ast.Subscript) else None
@@ -263,7 +269,8 @@ def _in_place(
     body: Builder, node: ast.AugAssign, target: ast.expr, old: Expr, plain: Plain
 ) -> list[Stmt]:
     method = _IN_PLACE.get((type(old.type), type(node.op)))
-    state, made = symbols.in_state(body, target), None
+    state = symbols.in_state(body, target)
+    made = None
     if method != "extend":
         whole = located(ast.BinOp(stores.loaded(target), node.op, node.value), node)
         new = body.expression(whole)

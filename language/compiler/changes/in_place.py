@@ -27,8 +27,10 @@ OF_HEAP = SyntaxFact[bool]()
 def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Expr | None] | None:
     """The statements and the value of a change. None if it is a `Mutate`, or of another type."""
     assert isinstance(node.func, ast.Attribute)
-    target, name = node.func.value, node.func.attr
-    state, names = symbols.in_state(body, target), dict(body.unit.names)
+    target = node.func.value
+    name = node.func.attr
+    state = symbols.in_state(body, target)
+    names = dict(body.unit.names)
     old = body.expression(target)
     if OF_HEAP.get(node):
         places.require_mutable(body, old, target)

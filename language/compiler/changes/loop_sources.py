@@ -97,7 +97,8 @@ def _live_paths(body: Builder, value: Expr) -> Iterator[Expr]:
 
 def by_index(body: Builder, node: ast.For) -> ast.For:
     """A loop over a list as a loop over its indexes, if elements may change meanwhile."""
-    source, start = node.iter, None
+    source = node.iter
+    start = None
     if isinstance(source, ast.Call) and body.is_call_of(source, enumerate):
         match [*source.args, *(keyword.value for keyword in source.keywords)]:
             case [source]:
@@ -117,15 +118,18 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
     index = body.new_name(source, "index")
     whole = path_aliases.written(body, path, source)
     first: list[ast.stmt] = []
-    target, value = node.target, ast.Subscript(whole, index, ast.Load())
+    target = node.target
+    value = ast.Subscript(whole, index, ast.Load())
     if start is not None:
         if not (isinstance(target, ast.Tuple) and len(target.elts) == 2):
             return node
         number = ast.BinOp(index, ast.Add(), ast.Constant(start)) if start else index
-        first, target = [ast.Assign([target.elts[0]], number)], target.elts[1]
+        first = [ast.Assign([target.elts[0]], number)]
+        target = target.elts[1]
     first = [located(one, node.target) for one in (*first, ast.Assign([target], value))]
     count = blocks.PureBlock(body, source).below(construct.size(path))[0].source
-    counter, indexes = edited(index, ctx=ast.Store()), symbols.named(body, count, node.iter)
+    counter = edited(index, ctx=ast.Store())
+    indexes = symbols.named(body, count, node.iter)
     made = edited(node, target=counter, iter=indexes, body=[*first, *node.body])
     return noted(made, INDEXED, LoopIndexSource(source))
 
@@ -140,7 +144,8 @@ class LoopMutationCheck:
     """Checks what the body of a loop does to its source, and records an accidental order."""
 
     def __init__(self, body: Builder, node: ast.For, source: Expr) -> None:
-        self.body, self.node = body, node
+        self.body = body
+        self.node = node
         known = INDEXED.get(node)
         self.indexed: ast.expr | None = known.whole if known else None
         self.since: int | None = known.since if known else None
@@ -195,7 +200,9 @@ class LoopMutationCheck:
 
     def finish(self, loop: For) -> None:
         """Judge the translated loop."""
-        body, node, unit = self.body, self.node, self.body.unit
+        body = self.body
+        node = self.node
+        unit = self.body.unit
         bound = [one for one in statements_of(loop.body) if isinstance(one, Bind)]
         bound = [one for one in bound if one.name in self.outer]
         if self.loose:
@@ -226,7 +233,9 @@ class LoopMutationCheck:
 
     def _note_order(self, loop: For, bound: list[Bind]) -> None:
         """Have the loop judged. Lists that it appends to are loose, except for a worklist."""
-        body, node, unit = self.body, self.node, self.body.unit
+        body = self.body
+        node = self.node
+        unit = self.body.unit
         lists = [one for one in bound if isinstance(one.type, SeqType)]
         filled = {one.name for one in lists if one.name in locals_read(one.value)}
         if not (hooks.computes_closure(body, node) or self.visits):

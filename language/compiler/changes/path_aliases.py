@@ -30,9 +30,11 @@ NARROWINGS = SyntaxFact[dict[str, Type]]()
 
 def _arm(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
     """One of two paths. It carries its narrowings, which hold only if it is taken."""
-    before, body.narrowed = body.narrowed, {}
+    before = body.narrowed
+    body.narrowed = {}
     made = written(body, path, at)
-    shown, body.narrowed = body.narrowed, before
+    shown = body.narrowed
+    body.narrowed = before
     return noted(made, NARROWINGS, shown)
 
 
@@ -122,7 +124,8 @@ def current(body: Builder, local: str, node: ast.expr) -> Expr | None:
 
 def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     """The local of a name, if nothing else can see a change `depth` steps below it."""
-    found, name = body.names.get(node.id), ast.unparse(body.interim.get(node.id, node))
+    found = body.names.get(node.id)
+    name = ast.unparse(body.interim.get(node.id, node))
     unit = body.unit
     value = body.expression(node)
     if symbols.is_stand_in(body, name) and isinstance(found, Local):

@@ -178,7 +178,8 @@ def mutate(body: Builder, where: nodes.Path, method: str, node: ast.expr) -> nod
     change = known[method]
     given = node.args if isinstance(node, ast.Call) and _calls(node, method) else [node]
     if change is nodes.Change.POP_LAST:
-        change, given = _pop_end(body, given, node), []
+        change = _pop_end(body, given, node)
+        given = []
     kind = _argument_type(change, where.type)
     if len(given) != (kind is not None):
         body.fail(Code.CALL, f"{method}() takes {int(kind is not None)} argument(s)", node)
@@ -228,7 +229,8 @@ def _changed_by(body: Builder, node: ast.expr, kind: types.Type, where: nodes.Pa
 def require_mutable(body: Builder, collection: nodes.Expr, node: ast.expr) -> None:
     """Refuse a change of a tuple or a frozenset."""
     if aliases.is_immutable(collection.type) and not isinstance(node, ast.Name):
-        text, sign = ast.unparse(node), "|" if isinstance(collection.type, types.SetType) else "+"
+        text = ast.unparse(node)
+        sign = "|" if isinstance(collection.type, types.SetType) else "+"
         message = f"a {getattr(collection.type, 'spelled', '')} cannot be changed in place"
         body.fail(Code.EFFECT, message, node, f"write `{text} = {text} {sign} ...`")
 
@@ -246,7 +248,8 @@ def lose_volatile(body: Builder, node: ast.Call) -> list[nodes.Stmt]:
     for variable in body.shape.variables.values():
         if variable.durability is not nodes.Durability.VOLATILE:
             continue
-        kind, sort = variable.type, _sort_of(variable)
+        kind = variable.type
+        sort = _sort_of(variable)
         if key is None and sort is None:
             path = nodes.Path(variable.name, (), kind, body.span(node))
             found.append(nodes.Assign(path, body.plain_value(variable.initial, kind, node)))

@@ -128,7 +128,8 @@ def _among(body: Builder, node: ast.expr) -> SelectedElements | None:
     """Like `_picked`, and for a display of places as well."""
     if not (places := _places(body, node)):
         return _picked(body, node)
-    key, value = body.new_name(node, "key"), places[0]
+    key = body.new_name(node, "key")
+    value = places[0]
     for at, one in enumerate(places[1:], 1):
         value = templates.written(f"A if K == {at} else B", node, A=one, K=key, B=value)
     keys = templates.written(f"range({len(places)})", node)
@@ -160,7 +161,9 @@ def _loops_over(body: Builder, name: str, node: ast.Assign) -> list[ast.For]:
 
 
 def _picked(body: Builder, node: ast.expr) -> SelectedElements | None:
-    written, whole, view = templates.written, node, ""
+    written = templates.written
+    whole = node
+    view = ""
     if effects_of(body, node):
         return None
     match node:
@@ -174,9 +177,11 @@ def _picked(body: Builder, node: ast.expr) -> SelectedElements | None:
             holes = {"K": found.key, "S": found.keys, "T": part.target, "V": found.value, "C": test}
             return found._replace(keys=written("[K for K in S for T in [V] if C]", node, **holes))
         case ast.Call(ast.Attribute(inner, "values" | "items" as name), [], []):
-            whole, view = inner, name
+            whole = inner
+            view = name
         case ast.Call(ast.Name("enumerate"), [inner], []):
-            whole, view = inner, "items"
+            whole = inner
+            view = "items"
     if not isinstance(whole, ast.Name | ast.Attribute | ast.Subscript):
         return None
     path = aliases.path_of(body.unit, body.peek(whole))

@@ -193,7 +193,8 @@ class _EffectHoister:
         return edited(node, test=self.test(node.test))
 
     def discarded(self, node: ast.Expr) -> ast.stmt:
-        body, value = self.body, node.value
+        body = self.body
+        value = node.value
         match value:
             case ast.Call() if method := hooks.heap_method(body, value):
                 return edited(node, value=self.call(method))
@@ -322,7 +323,8 @@ class _EffectHoister:
         return located(ast.Subscript(made.func.value, key, ast.Load()), node)
 
     def _short_circuit(self, node: ast.BoolOp) -> ast.expr:
-        first, others = self.pure(node.values[0]), _others(node)
+        first = self.pure(node.values[0])
+        others = _others(node)
         if not effects_of(self.body, others):
             return edited(node, values=[first, *node.values[1:]])
         arms = (others, first) if isinstance(node.op, ast.And) else (first, others)
@@ -452,7 +454,8 @@ class _EffectHoister:
 
     def _is_hidden(self, node: ast.expr, later: set[WriteEffect]) -> bool:
         """True if a property or a second name may hide that the effects replace a path."""
-        body, (root, depth) = self.body, position_of(node)
+        body = self.body
+        root, depth = position_of(node)
         changed = effects.attributes_among(one.root for one in later)
         facts = self._facts(root)
         through = any(isinstance(body.shape.constant(name), property) for name in changed)

@@ -63,14 +63,16 @@ def store(
     block = blocks.PureBlock(body, node)
     while isinstance(target, ast.Subscript | ast.Attribute):
         ordering.require_fixed(body, value, node)
-        value, target = _with_part(block, target, value), target.value
+        value = _with_part(block, target, value)
+        target = target.value
     return [*block.out, _rebound(block, local, value, at, gains)]
 
 
 def _rebound(
     block: blocks.PureBlock, local: Local, value: Expr, at: Position, gains: Facts
 ) -> Stmt:
-    body, unit = block.body, block.body.unit
+    body = block.body
+    unit = block.body.unit
     old = unit.type_of(local.name, local.type)
     if isinstance(value.type, SeqType) and value.type.capacity > getattr(old, "capacity", 0):
         capacity = blocks.capacity_for(body, value.type.capacity)
@@ -81,7 +83,8 @@ def _rebound(
     for turn in unit[EnclosingLoopElements].around if aliases.roots_in(gains) else ():
         turn.note_gain(at[:1])
     sharing.check_change(body, at, block.node)
-    kept, before = dict(unit[AliasTable].facts), unit[AliasTable].facts.get(local.name, frozenset())
+    kept = dict(unit[AliasTable].facts)
+    before = unit[AliasTable].facts.get(local.name, frozenset())
     orders = dict(unit[AliasTable].orders)
     made = body.store_local(local.name, value, block.node)
     if unit.flow is not None:  # The change may be one of two, under a test.

@@ -289,7 +289,8 @@ def stored(body: Builder, value: Expr, node: ast.AST) -> None:
 def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
     """Note a store in a variable. Only an annotation asks for a copy of another class."""
     note_classes(body, at, kind, value, node)
-    name, in_place = str(at[0]), at[-1] in (GROWS, RESIZES)
+    name = str(at[0])
+    in_place = at[-1] in (GROWS, RESIZES)
     if not _has(kind, (SeqType, SetType)) or name not in body.shape.unannotated:
         return
     if _has_range(body, name, node):
@@ -309,7 +310,8 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
 
 def note_classes(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
     """Note a store whose value may have another class than its place declares."""
-    declared, name = class_flow.declared(kind), str(at[0])
+    declared = class_flow.declared(kind)
+    name = str(at[0])
     if body.unit.dead or not (has_python_classes(declared) and keeps_objects(body, name)):
         return
     ranges = {((), "range")} if isinstance(node, ast.expr) and is_range(body, node) else set()
@@ -317,7 +319,8 @@ def note_classes(body: Builder, at: Position, kind: Type, value: Expr, node: ast
     def use(flow: ClassFlowAnalysis) -> None:
         new = (one for one in flow.of(value) | ranges if one[0] or at[-1] not in (GROWS, RESIZES))
         for wanted, given in conversions(declared, frozenset(new)):
-            span, what = body.span(node), f"stores a {given} as a {wanted}"
+            span = body.span(node)
+            what = f"stores a {given} as a {wanted}"
             advice = f"store a {wanted}, or declare a {given} in {name}"
             body.unit[CollectionUses].recast.append(UnsafeStore(name, span, what, advice))
             body.shape.converted.add(f"line {span.line} {what}")
@@ -341,7 +344,8 @@ def conversions(declared: Facts, given: Facts) -> Iterator[tuple[str, str]]:
         along = [(here, _spelling(one)) for here, one in declared if len(here) <= len(at)]
         along = [(here, one) for here, one in along if all(map(class_flow.meets, here, at))]
         wanted = {one for here, one in along if len(here) == len(at)}
-        names, name = {one for _, one in wanted}, _spelling(cls)[1]
+        names = {one for _, one in wanted}
+        name = _spelling(cls)[1]
         names |= {"set"} if (False, "frozenset") in wanted else set()  # see `EITHER_SET`
         names |= {"dict"} if "TypedDict" in names else {"TypedDict"} if "dict" in names else set()
         copied = name == OWN or any(one == OWN for _, (_, one) in along)

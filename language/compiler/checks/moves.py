@@ -86,7 +86,8 @@ def _flat(keys: Keys | None) -> Keys:
 
 def _has_distinct_keys(loop: nodes.For) -> bool:
     """True if the variable of a loop names another place in each turn, as -1 and 1 need not."""
-    kind, source = loop.binder.type, bare(loop.binder.source)
+    kind = loop.binder.type
+    source = bare(loop.binder.source)
     is_index = isinstance(kind, types.IntType) and kind.low >= 0
     distinct = isinstance(source.type, types.SetType) or getattr(source, "op", None) is Op.RANGE
     is_key = is_index or isinstance(kind, types.NodeType | types.EnumType)
@@ -187,7 +188,8 @@ class _MoveAnalysis:
                     self._loop(stmt)
 
     def _loop(self, loop: nodes.For) -> None:
-        name, before = loop.binder.name, None
+        name = loop.binder.name
+        before = None
         self._set(f"in {name}", self._sources(loop.binder))
         self._forget_keys(name, locals_read)
         while before != (self.held, self._equal):
@@ -237,7 +239,8 @@ class _MoveAnalysis:
         """True if two stores exchange two places of a variable, which may well be the same."""
         if not (isinstance(second, Assign) and isinstance(bare(second.value), nodes.Local)):
             return False
-        one, other = first.place, second.place
+        one = first.place
+        other = second.place
         alike = one.var == other.var and len(one.steps) == len(other.steps)
         fixed = one.var not in state_read(_keys(one) + _keys(other))
         exchanged = self._is_at(first.value, other) and self._is_at(second.value, one)
@@ -270,7 +273,8 @@ class _MoveAnalysis:
         removed = name in self._unit[AliasTable].removed
         given = _unless_none(value) or value
         exact = bool(self._place(given)) and all(map(self._is_original, (value, given)))
-        exact, or_none = exact and not removed, given is not value
+        exact = exact and not removed
+        or_none = given is not value
         own = {self._new_owner(number)} if aliases.holds_live(value.type) and not exact else set()
         sources = (_Source(o.owner, o.keys, removed, exact, or_none) for o in self._sources(value))
         self._set(name, frozenset([*own, *sources]))
@@ -287,7 +291,8 @@ class _MoveAnalysis:
         }
         self.shared |= rivals and {*rivals, stmt.span}
         self.held |= {(stmt.span, one) for one in sources}
-        place, keys = stmt.place, _keys(stmt.place)
+        place = stmt.place
+        keys = _keys(stmt.place)
 
         def after(one: _Source) -> _Source:
             if one.owner != place.var or one.keys is None or _are_apart(one.keys, keys):

@@ -250,7 +250,8 @@ class _StateWrite:
     """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
 
     def __init__(self, body: Builder, node: ast.AST, old: Position) -> None:
-        self.unit, self.old = body.unit, old
+        self.unit = body.unit
+        self.old = old
         self.site = (*body.site, body.span(node))
         self.before = dict(body.unit[AliasTable].places)
         self.parts = 0
@@ -259,9 +260,11 @@ class _StateWrite:
         self.text = ""
 
     def value(self, at: Position, kind: Type, value: Expr) -> None:
-        unit, self.stored = self.unit, None
+        unit = self.unit
+        self.stored = None
         if isinstance(value, Apply) and aliases.mark_of(unit, value) is None:
-            made, args = value.type, value.args
+            made = value.type
+            args = value.args
             if value.op is Op.COERCE or (value.op is Op.RECORD and _is_boxed_set(made)):
                 return self.value(at, kind, args[0])
             if value.op is Op.RECORD and isinstance(made, RecordType) and not _form(made):
@@ -278,7 +281,8 @@ class _StateWrite:
                 for arg in args:
                     self.objects(at, _inner(kind, declared=True), aliases.elements_of(unit, arg))
                 return None
-        facts, path = aliases.facts_of(unit, value), aliases.path_of(unit, value)
+        facts = aliases.facts_of(unit, value)
+        path = aliases.path_of(unit, value)
         self.stored = value
         places = aliases.positions(path) if path else []
         names: set[Fact] = {fact.local for fact in facts if isinstance(fact, AliasOfLocal)}
@@ -291,7 +295,9 @@ class _StateWrite:
         self, at: Position, forms: Forms, facts: Facts, places: Iterable[Position] = ()
     ) -> None:
         """Record that a position gets objects of some forms, which the roots of `facts` hold."""
-        unit, roots, here = self.unit, aliases.roots_in(facts), at
+        unit = self.unit
+        roots = aliases.roots_in(facts)
+        here = at
         if not (forms and roots):
             return
         forms = _with_converted(unit, forms)
@@ -301,7 +307,8 @@ class _StateWrite:
             if isinstance(root, str)
             for place in [place for place in places if place[0] == root] or [(root,)]
         }
-        table, stores = unit[AliasTable], unit[CopyingAssignments]
+        table = unit[AliasTable]
+        stores = unit[CopyingAssignments]
         earlier = dict(table.places)
         for token in _tokens(unit, forms):
             if token in roots or _overlap(table.places[token], sources):
@@ -390,7 +397,8 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
     class_uses.recast(body, at, kind, value, node)
     if not forms_in(kind, declared=True):
         return
-    unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
+    unit = body.unit
+    in_place = at[-1] in (GROWS, RESIZES)
     store = _StateWrite(body, node, () if in_place or ITEM in at else at)
     store.kinds = kind, value.type
     if isinstance(node, ast.expr) and not in_place and unit.translated.get(node) is not None:
@@ -492,7 +500,8 @@ def holds(body: Builder, local: str, at: Position) -> bool:
 
 def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     """Refuse a change in place that plain Python would show in another part of the state."""
-    unit, tokens = body.unit, body.unit[CopyingAssignments].tokens
+    unit = body.unit
+    tokens = body.unit[CopyingAssignments].tokens
     forms = _with_converted(unit, forms_changed(body, at)) if tokens else frozenset()
     held = unit[AliasTable].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):

@@ -88,7 +88,8 @@ class SharingStores:
 
 def find_sharing(body: Builder, translated: object) -> None:
     """Note the stores of a step that give an object a second place, and do not move it."""
-    unit, places = body.unit, body.unit[AliasTable].places
+    unit = body.unit
+    places = body.unit[AliasTable].places
     doubling = unit[CopyingAssignments].doubling
     sites = [one for token, one in doubling if len(places.get(token, ())) > 1]
     sites = [one for one in sites if class_uses.keeps_objects(body, one.variable)]
@@ -145,7 +146,8 @@ class UnsafeStoreReport:
 
     def note(self, body: Builder, result: object) -> None:
         """Take note of a translated unit."""
-        unit, table = body.unit, body.unit[AliasTable]
+        unit = body.unit
+        table = body.unit[AliasTable]
         self._changed += [(kind, False) for kind in unit[CopyingAssignments].changed]
         self._single += unit[CopyingAssignments].single
         if table.removed or unit.lost is not None:  # Or else no local has left the state.
@@ -224,7 +226,9 @@ class UnsafeStoreReport:
         constants = map(self._shape.constant, self._shape.looked_up - self._shape.annotated)
         seen = {id(one) for value in constants for _, one, _ in _objects_in(value, set())}
         for variable in spec.variables:
-            name, span, shape = variable.name, variable.span, self._shape.variables[variable.name]
+            name = variable.name
+            span = variable.span
+            shape = self._shape.variables[variable.name]
             declared = class_flow.declared(shape.type)
             if shape.unset or not class_uses.has_python_classes(declared):
                 continue
@@ -309,7 +313,8 @@ def _trapping(
     # The guards stay in front, where engines look for the values of the parameters.
     first = next((at for at, one in enumerate(body) if store.variable in state_written([one])), 0)
     noted = rewritten(body[first:], Assign | Mutate, noting)
-    safe, label = construct.negation(flag), f"{UNSAFE}{store}"
+    safe = construct.negation(flag)
+    label = f"{UNSAFE}{store}"
     check = Apply(types.BOOL, nodes.Op.CHECK, (safe,), kind.value, label, store.span)
     before = replace(ran, value=construct.truth(store.initial))
     return (*body[:first], before, *noted, replace(ran, name=f"{flag.name}_checked", value=check))

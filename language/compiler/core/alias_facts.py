@@ -68,8 +68,10 @@ Fact = Root | AliasTrait | AliasOfLocal | AliasOfPath
 Facts = frozenset[Fact]
 Position = tuple[Root, ...]
 
-ITEM, GROWS, RESIZES = "[]", "+", "*"
-"""Steps in the position of a change, besides fields: a subscript, an append, any other method."""
+# Steps in the position of a change, besides fields: a subscript, an append, any other method.
+ITEM = "[]"
+GROWS = "+"
+RESIZES = "*"
 
 
 def is_link(fact: Fact) -> bool:

@@ -120,7 +120,8 @@ class Builder(abc.ABC):
 
     def global_value(self, name: str) -> context.LoadTimeConstant | None:
         """Look a name up in the closure, the module and the builtins."""
-        free, cells = self.function.__code__.co_freevars, self.function.__closure__ or ()
+        free = self.function.__code__.co_freevars
+        cells = self.function.__closure__ or ()
         closure = {name: cells[free.index(name)].cell_contents} if name in free else {}
         module = getattr(self.function, "__globals__", {})
         for scope in (imports.names_of(self.function), closure, module):
@@ -206,7 +207,8 @@ class Builder(abc.ABC):
 
     def member(self, owner: object, node: ast.Attribute) -> object:
         """An attribute of a constant. A class has the written value, whatever the instance sets."""
-        spec, name = self.shape.spec, node.attr
+        spec = self.shape.spec
+        name = node.attr
         if isinstance(owner, type) and owner in spec.__mro__:
             given = inspect.getattr_static(spec, name, None)
             if name in self.shape.parameters or isinstance(given, ComputedDefault):

@@ -150,7 +150,8 @@ def _interval(op: Op, ranges: list[tuple[int, int]]) -> tuple[int, int]:
 def comparison(op: Op, left: Expr, right: Expr, span: SourceSpan | None = None) -> Expr:
     """eq, lt, le of operands of the same type; ints by their intervals where that decides."""
     if isinstance(left, Const) and isinstance(right, Const):
-        a, b = left.value, right.value
+        a = left.value
+        b = right.value
         if op is Op.EQ:
             return truth(a == b, span)
         if isinstance(a, int) and isinstance(b, int):

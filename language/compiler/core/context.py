@@ -161,7 +161,8 @@ class CompileUnit(AnalysisStates):
         widest = join(self.followed.get(local, found), found)
         if widest is None:
             return None
-        self.flow[local], self.followed[local] = found, widest
+        self.flow[local] = found
+        self.followed[local] = widest
         return found
 
     def set_once(self, local: str, kind: Type) -> None:
@@ -206,7 +207,8 @@ class FloatFormula:
     def __init__(
         self, function: Callable[..., Any], operands: tuple[FloatFormula | Expr, ...] = ()
     ) -> None:
-        self._function, self._operands = function, operands
+        self._function = function
+        self._operands = operands
 
 
 class SelectedElements(NamedTuple):

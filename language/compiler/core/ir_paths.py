@@ -24,10 +24,12 @@ def store_of(stmt: Stmt) -> tuple[str, list[Expr], Expr | None]:
         return f"self.{stmt.place.var}", steps, stmt.value if isinstance(stmt, Assign) else None
     if not isinstance(stmt, Bind):
         return "", [], None
-    steps, value = [], bare(stmt.value)
+    steps = []
+    value = bare(stmt.value)
     while isinstance(value, Apply) and value.op is Op.WITH:
         root, before = path_of(value.args[0])
         if not (isinstance(root, Local) and root.name == stmt.name and before == steps):
             break
-        steps, value = [*steps, value.args[1]], bare(value.args[2])
+        steps = [*steps, value.args[1]]
+        value = bare(value.args[2])
     return stmt.name, steps, value

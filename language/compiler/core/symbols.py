@@ -152,8 +152,9 @@ def position(body: Builder, node: ast.expr) -> Position:
     return ()
 
 
-WHILE_LIMIT, CHOOSING_LIMIT = 32, 6
-"""The default `while_limit`, and the one for loops that choose, which are written out."""
+# The default `while_limit`, and the one for loops that choose, which are written out.
+WHILE_LIMIT = 32
+CHOOSING_LIMIT = 6
 
 MOST_ROUNDS = 5_000
 """The largest `while_limit`."""
@@ -182,7 +183,8 @@ def subject_of(body: Builder, node: ast.expr) -> ast.expr | None:
 
 def is_flag(body: Builder, value: Expr) -> bool:
     """True for a combination of flags."""
-    kind, enums = value.type, body.shape.resolver.enums
+    kind = value.type
+    enums = body.shape.resolver.enums
     return isinstance(kind, EnumType) and issubclass(enums.get(kind.name, str), Flag)
 
 

@@ -44,8 +44,10 @@ from ...ir.walk import inner_types
 from ...values.tuples import has_fields
 
 _ZERO = IntType(0, 0)
-BLANK_LIST, BLANK_SET = SeqType(_ZERO, 0, "list"), SetType(_ZERO, 0, "set")
-"""The types of `[]` and `set()`. See `empty_collections.py`."""
+
+# The types of `[]` and `set()`. See `empty_collections.py`.
+BLANK_LIST = SeqType(_ZERO, 0, "list")
+BLANK_SET = SetType(_ZERO, 0, "set")
 
 
 COUNTER_OPERATORS = ast.Add, ast.Sub, ast.BitAnd, ast.BitOr

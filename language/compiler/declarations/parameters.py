@@ -173,7 +173,8 @@ def _require_all_shapes(body: Builder, annotation: ast.expr) -> None:
     if not body.shape.resolver.tagged:
         return
     resolver = copy.copy(body.shape.resolver.within(body.owner))
-    every, resolver.tagged = frozenset[types.Type]().union(*resolver.tagged), []
+    every = frozenset[types.Type]().union(*resolver.tagged)
+    resolver.tagged = []
     resolver.resolve(body.written(annotation))
     if any(one != every and types.BOOL not in one for one in resolver.tagged):
         advice = "annotate it as `tuple`, and test its tag: `require(m[0] in (...))`"

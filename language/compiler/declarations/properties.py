@@ -33,7 +33,9 @@ class DeclaredProperty:
 
     def translated(self) -> Property | None:
         """The property; None where an error was noted."""
-        builder, mark, kind = self.builder, self.mark, self.mark.kind
+        builder = self.builder
+        mark = self.mark
+        kind = self.mark.kind
         assert isinstance(kind, PropertyKind)
         parameters = builder.attempt(self._parameters) if kind.of_runs else ()
         if parameters is None:

@@ -27,7 +27,8 @@ def refinement_mapping(body: Builder, abstract: type) -> tuple[dict[str, Any], M
             if isinstance(found, LoadTimeConstant) and found.value is abstract:
                 given = {k.arg: k.value for k in keywords if k.arg}
                 if len(given) < len(keywords):
-                    message, advice = "a mapping names each variable", "write them out"
+                    message = "a mapping names each variable"
+                    advice = "write them out"
                     body.fail(Code.SUBSET, f"{message}, without `**`", call, advice)
                 _require_one_return(body, statements, abstract.__name__)
                 leading, _ = body.block(statements, None)

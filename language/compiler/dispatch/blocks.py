@@ -149,7 +149,8 @@ class PureBlock:
 
     def count(self, binders: Sequence[Binder]) -> Expr:
         """The number of bindings."""
-        kind, one = IntType(0, construct.rounds_of(binders)), construct.integer(1)
+        kind = IntType(0, construct.rounds_of(binders))
+        one = construct.integer(1)
         return construct.checked(Comprehension(kind, Fold.SUM, tuple(binders), one, span=self.span))
 
     def gathered(self, binders: Sequence[Binder], value: Expr) -> Expr:

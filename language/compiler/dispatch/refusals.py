@@ -134,10 +134,13 @@ def refuse_statement(body: Builder, node: ast.stmt) -> NoReturn:
     """Refuse a statement that has no translation."""
     if isinstance(node, ast.Global | ast.Nonlocal):
         body.failed.update(node.names)
-    what, reason, advice = type(node).__name__.lower(), "", ""
+    what = type(node).__name__.lower()
+    reason = ""
+    advice = ""
     match node:
         case ast.TryStar():
-            what, advice = "`except*`", "write `except`"
+            what = "`except*`"
+            advice = "write `except`"
         case ast.Global(names=[name, *_]):
             reason = "a global is not part of the state"
             advice = f"declare `{name}: ... = ...` in the class, and write `self.{name}`"
@@ -154,9 +157,11 @@ def refuse_statement(body: Builder, node: ast.stmt) -> NoReturn:
             reason = "a step is atomic, and opens nothing"
             advice = "model a lock as a variable: `require(self.holder is None)`"
         case ast.Import() | ast.ImportFrom() | ast.ClassDef():
-            what, advice = "this definition in a function", "move it to the top of the module"
+            what = "this definition in a function"
+            advice = "move it to the top of the module"
         case ast.Expr(value=value):
-            what, text = "an expression without effect", ast.unparse(value)
+            what = "an expression without effect"
+            text = ast.unparse(value)
             advice = f"write `require({text})`, `assert {text}` or `return {text}`"
     message = f"{what} is outside the language" + (f": {reason}" if reason else "")
     body.fail(Code.SUBSET, message, node, advice)

@@ -27,11 +27,13 @@ def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.exp
     kind = type(sign)
     truths = left.type == right.type == BOOL
     if not (truths and kind in _BITWISE):
-        left, right = body.require_int(left, node), body.require_int(right, node)
+        left = body.require_int(left, node)
+        right = body.require_int(right, node)
     if kind is ast.MatMult:
         body.fail(Code.TYPE, "ints have no such operator", node)
     steps = IntExprBuilder(body, node)
-    left, right = steps.held(left), steps.held(right)
+    left = steps.held(left)
+    right = steps.held(right)
     if kind in _BITWISE:
         return steps.result((_logical if truths else _bitwise)(steps, kind, left, right))
     count = steps.held(steps.within(right, 0, max(0, construct.ends(right)[1]), NEGATIVE))
@@ -55,12 +57,15 @@ def _repeated(steps: IntExprBuilder, start: Expr, op: Op, factor: Expr, count: E
             return steps.apply(op, start, whole)
         if most <= 4:
             return reduce(lambda value, _: steps.apply(op, value, factor), range(most), start)
-    name, index = steps.body.unit.fresh("power"), steps.body.unit.fresh("round")
+    name = steps.body.unit.fresh("power")
+    index = steps.body.unit.fresh("round")
     low, high = construct.ends(start)
     for _ in range(most):
         least, greatest = construct.ends(steps.apply(op, Local(IntType(low, high), name), factor))
-        low, high = min(low, least), max(high, greatest)
-    value, at = Local(IntType(low, high), name), Local(IntType(0, max(0, most - 1)), index)
+        low = min(low, least)
+        high = max(high, greatest)
+    value = Local(IntType(low, high), name)
+    at = Local(IntType(0, max(0, most - 1)), index)
     rounds = Apply(SetType(at.type), Op.RANGE, (construct.integer(0), count))
     step = Bind(name, value.type, steps.within(steps.apply(op, value, factor), low, high))
     binder = Binder(index, at.type, rounds)

@@ -100,7 +100,8 @@ def call_lambda(body: Builder, closure: Closure, node: ast.Call) -> Expr:
     if any(isinstance(one, ast.Try) for one in ast.walk(body.node)):
         message = "a function with a `try` cannot call a lambda"
         body.fail(Code.SUBSET, message, node, "pass its value")
-    block, owner = blocks.PureBlock(body, node), closure.owner
+    block = blocks.PureBlock(body, node)
+    owner = closure.owner
     values = [block.let(body.expression(one)) for one in node.args]
     known = owner.narrowed  # The helper may have changed the state since.
     owner.narrowed = {key: kind for key, kind in known.items() if key.isidentifier()}
@@ -108,4 +109,5 @@ def call_lambda(body: Builder, closure: Closure, node: ast.Call) -> Expr:
     try:
         return block.done(arguments.applied(owner, closure.node, *values))
     finally:
-        owner.narrowed, closure.running = known, False
+        owner.narrowed = known
+        closure.running = False

@@ -13,12 +13,15 @@ from ..dispatch import hooks
 @hooks.collecting_loop.register
 def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], ast.expr]:
     """Statements that collect the elements, and an expression for the collection."""
-    node, name = _renamed(body, written), body.new_name(written)
+    node = _renamed(body, written)
+    name = body.new_name(written)
     result: ast.expr = name
     empty: ast.expr
     turn: list[ast.stmt]
     if isinstance(node, ast.DictComp):
-        empty, key, turn = ast.Dict([], []), node.key, []
+        empty = ast.Dict([], [])
+        key = node.key
+        turn = []
         if not isinstance(key, ast.Name):  # An assignment would evaluate it after the value.
             key = body.new_name(key)
             turn.append(_store(key, node.key))
@@ -52,7 +55,8 @@ def searched(
     body: Builder, written: ast.GeneratorExp, stop: bool
 ) -> tuple[list[ast.stmt], ast.expr]:
     """Like `collected` for `any`, which stops at True, and for `all`, which stops at False."""
-    node, name = _renamed(body, written), body.new_name(written)
+    node = _renamed(body, written)
+    name = body.new_name(written)
     assert isinstance(node, ast.GeneratorExp)
     test, done = (one if stop else ast.UnaryOp(ast.Not(), one) for one in (node.elt, name))
     turn = ast.If(test, [_store(name, ast.Constant(stop)), ast.Break()], [])

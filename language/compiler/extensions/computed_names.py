@@ -45,7 +45,9 @@ def _pattern(text: ast.expr) -> str:
 
 class _GetattrRewriter(ast.NodeTransformer):
     def __init__(self, variables: tuple[str, ...], strings: frozenset[str]) -> None:
-        self.variables, self.strings, self.changed = variables, strings, False
+        self.variables = variables
+        self.strings = strings
+        self.changed = False
 
     def _cases(self, node: ast.Call, ctx: ast.expr_context) -> list[tuple[ast.expr, ast.expr]]:
         """A test and a variable for each possible name. Every test traps on any other name."""
@@ -59,7 +61,9 @@ class _GetattrRewriter(ast.NodeTransformer):
         cases: list[tuple[ast.expr, ast.expr]] = []
         for name in names if is_pure(text) else ():
             key = OneOfNamesExpr.__new__(OneOfNamesExpr)
-            key.value, key.names, self.changed = cloned(text), names, True
+            key.value = cloned(text)
+            key.names = names
+            self.changed = True
             test = ast.Compare(key, [ast.Eq()], [ast.Constant(name)])
             cases.append((test, ast.copy_location(ast.Attribute(spec, name, ctx), node)))
         return cases * 2 if len(cases) == 1 else cases  # The last test is never evaluated.
@@ -134,7 +138,8 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
                     names = tuple(one for one in others if one.startswith(start))
                     if names and is_pure(text):
                         key = OneOfNamesExpr.__new__(OneOfNamesExpr)
-                        key.value, key.names = text, names
+                        key.value = text
+                        key.names = names
                         table = ast.Dict(
                             [ast.Constant(one) for one in names],
                             [ast.Attribute(spec, one, ast.Load()) for one in names],

@@ -103,7 +103,8 @@ def _single(body: Builder, value: Any, node: ast.expr) -> Type:
 
 
 def _collection(body: Builder, values: Sequence[Any], node: ast.expr, hint: Type | None) -> Type:
-    first, most = values[0], max(map(len, values))
+    first = values[0]
+    most = max(map(len, values))
     if most > LARGEST:
         message = f"a constant with {most:,} elements"
         body.fail(Code.SIZE, message, node, f"at most {LARGEST:,}: compute it in a helper")

@@ -40,10 +40,12 @@ class RawRecordConstructor(Intrinsic):
 
 def _moved(body: Builder, node: ast.expr) -> Expr:
     """The value of a field's local, which is not used again, and so is no second name."""
-    value, local = body.expression(node), body.meaning(node)
+    value = body.expression(node)
+    local = body.meaning(node)
     if not (isinstance(local, Local) and aliases.holds_live(value.type)):
         return value
-    own, known = aliases.itself(local.name), body.unit[AliasTable].facts
+    own = aliases.itself(local.name)
+    known = body.unit[AliasTable].facts
     if any(own & facts for name, facts in known.items() if name != local.name):
         return value
     return aliases.marked(body, value, node, aliases.facts_of(body.unit, value) - own)
@@ -83,7 +85,8 @@ def _returning(method: ast.FunctionDef, fields: tuple[str, ...], given: frozense
     """The method as a function that returns the record; else the place of a use that is early."""
     made = cloned(method)
     own = (made.args.posonlyargs + made.args.args)[0].arg
-    whole, missing = f"new_{own}", set(fields) - given
+    whole = f"new_{own}"
+    missing = set(fields) - given
 
     class Early(ast.NodeTransformer):
         def visit_Attribute(self, node: ast.Attribute) -> ast.AST:
@@ -110,5 +113,6 @@ def _returning(method: ast.FunctionDef, fields: tuple[str, ...], given: frozense
     parts: list[ast.expr] = [ast.Name(_local(field), ast.Load()) for field in fields]
     record = ast.Call(ast.Name(_ASSEMBLE, ast.Load()), parts, [])
     store = located(ast.Assign([ast.Name(whole, ast.Store())], record), (first or method.body)[-1])
-    made.body, made.returns = [*first, store, *made.body], None
+    made.body = [*first, store, *made.body]
+    made.returns = None
     return made

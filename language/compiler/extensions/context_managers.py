@@ -45,7 +45,9 @@ def opened(
 
 class _WithInliner(ast.NodeTransformer):
     def __init__(self, function: Any, spec: type, source: Callable[[Any], ast.FunctionDef]) -> None:
-        self.code, self.spec, self.source = function.__code__, spec, source
+        self.code = function.__code__
+        self.spec = spec
+        self.source = source
         self.used: list[Any] = []
         self.loops = 0  # around the node at hand
 
@@ -93,7 +95,8 @@ class _WithInliner(ast.NodeTransformer):
             return f"it is in a loop, where the locals of {name} need a value on every path"
         self.used += [manager, *(_MANAGERS.get(tree) or ())]
         suffix = f"_in_{call.lineno}_{call.col_offset}"
-        stores, place = _arguments(manager, call, suffix), _place(tree)
+        stores = _arguments(manager, call, suffix)
+        place = _place(tree)
         if not _renamed(tree, suffix, {*self.code.co_varnames, *self.code.co_cellvars}):
             return f"{name} has a `match`, an inner function, `super`, or a global hidden here"
         if stores is None:
@@ -170,9 +173,11 @@ def _may_read_unset(block: list[ast.stmt], unset: set[str]) -> bool:
         arms: list[tuple[list[ast.stmt], set[str]]] = []
         match statement:
             case ast.If(test, then, orelse):
-                head, arms = [test], [(then, {*unset}), (orelse, {*unset})]
+                head = [test]
+                arms = [(then, {*unset}), (orelse, {*unset})]
             case ast.While(test, inner, orelse):
-                head, arms = [test], [(inner, {*unset}), (orelse, {*unset}), ([], {*unset})]
+                head = [test]
+                arms = [(inner, {*unset}), (orelse, {*unset}), ([], {*unset})]
             case ast.For(target, source, inner, orelse):
                 head = [source]
                 arms = [(inner, unset - _names(target, ast.Store)), (orelse, {*unset})]

@@ -59,7 +59,10 @@ class _YieldRewriter(ast.NodeTransformer):
     """Replaces each `yield` by statements on the local `item`, and gives each `return` a value."""
 
     def __init__(self, child: Builder, item: ast.Name, then: ast.stmt, end: ast.expr) -> None:
-        self.child, self.item, self.then, self.end = child, item, then, end
+        self.child = child
+        self.item = item
+        self.then = then
+        self.end = end
 
     def _is_itself(self, called: ast.expr) -> bool:
         name = getattr(called, "attr", None) or getattr(called, "id", "")
@@ -112,13 +115,16 @@ def _inlined(
         body.fail(Code.SUBSET, message, node, "collect its elements in a list, and return that")
     child = inlining.child_body(body, target, node, generator=True)
     at = ast.copy_location(ast.Constant(False), child.node)
-    item, found = child.new_name(at, "item"), child.new_name(at, "found")
+    item = child.new_name(at, "item")
+    found = child.new_name(at, "found")
     then: ast.stmt = ast.Expr(ast.Call(ast.Attribute(found, "append", ast.Load()), [item], []))
     first = [ast.Assign([edited(found, ctx=ast.Store())], ast.List([], ast.Load()))]
     if test is not None:
         asked = edited(YieldedValueTest.__new__(YieldedValueTest), value=item, test=test)
-        first, then = [], ast.If(asked, [ast.Return(ast.Constant(True))], [])
-    end, made = at if test else found, cloned(child.node)
+        first = []
+        then = ast.If(asked, [ast.Return(ast.Constant(True))], [])
+    end = at if test else found
+    made = cloned(child.node)
     _YieldRewriter(child, item, then, end).generic_visit(made)
     child.node = located(edited(made, body=[*first, *made.body, ast.Return(end)], returns=None), at)
     return inlining.value_of_call(body, child, target, node)
@@ -214,10 +220,12 @@ def searched(body: Builder, node: ast.Call, target: InlineTarget, *, stop: bool)
     source = cast(ast.Call, first.iter)
 
     def test(value: Expr) -> Expr:
-        names, block = dict(body.names), blocks.PureBlock(body, source)
+        names = dict(body.names)
+        block = blocks.PureBlock(body, source)
         only = edited(first, iter=symbols.named(body, block.done(block.listed(value)), source))
         asked = edited(node, args=[edited(items, generators=[only, *others])])
-        made, body.names = body.condition(asked), names
+        made = body.condition(asked)
+        body.names = names
         return made if stop else construct.negation(made)
 
     found = _inlined(body, target, source, test)
@@ -227,7 +235,8 @@ def searched(body: Builder, node: ast.Call, target: InlineTarget, *, stop: bool)
 @hooks.in_generator.register
 def compared(body: Builder, node: ast.Compare) -> Expr:
     """`x in generator()`, which stops at the first match."""
-    block, left = blocks.PureBlock(body, node), node.left
+    block = blocks.PureBlock(body, node)
+    left = node.left
     if not scopes.is_none(left):
         left = symbols.named(body, block.let(body.expression(left)), left)
     test = written("any(_each == X for _each in G)", node, X=left, G=node.comparators[0])

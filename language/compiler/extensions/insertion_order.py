@@ -60,7 +60,8 @@ def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     """The keys of a dict in order. None if that is unknown, or comes from a set."""
     if not isinstance(whole, Var):
         return _inserted_keys(body, node)
-    name, key = whole.name, dicts.type_of(whole).key
+    name = whole.name
+    key = dicts.type_of(whole).key
     listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
     items = tuple(body.plain_value(one, key, node) for one in listed)
     body.unit[key_orders.DictOrderUses].listings.add(OrderedKeys(name, items))
@@ -115,7 +116,8 @@ def _maker(body: Builder, node: ast.expr) -> object:
 
 def _first(body: Builder, node: ast.expr) -> ast.expr | None:
     """The list of the keys with which an expression makes a dict."""
-    maker, form = _maker(body, node), "[_key for _key in S]"
+    maker = _maker(body, node)
+    form = "[_key for _key in S]"
     match node:
         case _ if effects.effects_of(body, node):
             return None
@@ -138,7 +140,8 @@ def _first(body: Builder, node: ast.expr) -> ast.expr | None:
 def _stores(body: Builder, name: str) -> dict[ast.stmt, tuple[str, ast.expr]]:
     """For each statement that inserts keys, a template that logs them. Empty if some are unseen."""
     found: dict[ast.stmt, tuple[str, ast.expr]] = {}
-    parents, defaults = parents_in(body.node), False
+    parents = parents_in(body.node)
+    defaults = False
     uses = {one for one in parents if name in (getattr(one, f, "") for f in ("id", "arg", "name"))}
     logged: set[ast.AST] = set()
     for statement in own_statements(body.node):
@@ -252,10 +255,12 @@ def _is_ordered(node: ast.expr | None, scope: dict[str, object]) -> bool:
 
 def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[OrderedKeys]) -> bool:
     """True if a store to a plain dict neither adds nor removes a key."""
-    variable, steps = shape.variables[store.place.var], store.place.steps
+    variable = shape.variables[store.place.var]
+    steps = store.place.steps
     if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
         return len(steps) > 1
-    whole, key = Var(variable.type, variable.name), bare(steps[0].key)
+    whole = Var(variable.type, variable.name)
+    key = bare(steps[0].key)
     if isinstance(key, Const) and isinstance(key.type, EnumType):
         return shape.universe.member(key.type.name, str(key.value)) in variable.initial
     if isinstance(key, Const):

@@ -33,7 +33,8 @@ Cases = dict[type, Expr]
 def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
     """The test that two expressions give one class."""
     block = blocks.PureBlock(body, node)
-    one, other = _written(block, left), _written(block, right)
+    one = _written(block, left)
+    other = _written(block, right)
     both = [construct.junction(Op.AND, [one[cls], other[cls]]) for cls in one if cls in other]
     return block.done(construct.junction(Op.OR, both, block.span))
 

@@ -23,7 +23,8 @@ def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
 @hooks.at_level.register
 def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A chain at the level of a target. Any other value is returned as it is."""
-    old, new = without_none(value.type), without_none(target)
+    old = without_none(value.type)
+    new = without_none(target)
     if not (isinstance(old, RecordType) and isinstance(new, RecordType)):
         return value
     if old.name == new.name or class_name(old) != class_name(new):
@@ -32,14 +33,16 @@ def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 
 
 def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
-    block, old = blocks.PureBlock(body, node), value.type
+    block = blocks.PureBlock(body, node)
+    old = value.type
     if is_end(without_none(old)) or (isinstance(value, Const) and value.value is None):
         return construct.none(OptionType(target))
     if isinstance(old, OptionType):
         value = block.let(value)
         some = _moved(body, Apply(old.inner, Op.NARROW, (value,)), target, node)
         some = Apply(OptionType(target), Op.COERCE, (some,))
-        absent, none = Apply(BOOL, Op.IS_NONE, (value,)), construct.none(OptionType(target))
+        absent = Apply(BOOL, Op.IS_NONE, (value,))
+        none = construct.none(OptionType(target))
         return block.done(construct.conditional(absent, none, some, block.span))
     if isinstance(target, SeqType):  # A list that is too long asks for more room.
         items = (construct.truth(False),) * (target.capacity + 1)
@@ -47,7 +50,8 @@ def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
         return Apply(target, Op.COERCE, (many,), span=block.span)
     assert isinstance(old, RecordType)
     assert isinstance(target, RecordType)
-    value, args = block.let(value), []
+    value = block.let(value)
+    args = []
     for (name, kind), (_, wanted) in zip(old.fields, target.fields, strict=True):
         field: Expr = Apply(kind, Op.FIELD, (value,), name=name)
         args.append(field if kind == wanted else _moved(body, field, without_none(wanted), node))

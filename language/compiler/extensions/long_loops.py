@@ -42,7 +42,8 @@ class _LoopRangeExtrapolator:
         assert unit.flow is not None
         self.unit = unit
         self.left = left
-        self.flow, self.followed = dict(unit.flow), dict(unit.followed)
+        self.flow = dict(unit.flow)
+        self.followed = dict(unit.followed)
         self.growth = _growth(before, self.flow, summed)
         self.tries = TRIES
         self._extend()
@@ -69,7 +70,8 @@ class _LoopRangeExtrapolator:
         if self.tries:
             self._extend()
         else:
-            self.unit.flow, self.unit.followed = self.flow, self.followed
+            self.unit.flow = self.flow
+            self.unit.followed = self.followed
         return self.tries > 0
 
 

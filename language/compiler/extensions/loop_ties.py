@@ -84,7 +84,8 @@ def _judge(
 
 def _refuse(body: Builder, loop: For, name: str) -> None:
     source, span = body.unit[OrderTracker].loose_loops[loop_key(loop)]
-    name, text = re.sub(r"_\d+$", "", name), ast.unparse(source)
+    name = re.sub(r"_\d+$", "", name)
+    text = ast.unparse(source)
     name = "the way out of this loop" if name in ("kept", "broken", "returned") else name
     message = f"{name} may depend on the order of Python's own sets and dicts, which is not fixed"
     advice = (
@@ -141,7 +142,8 @@ def _agreeing(
     body: Builder, loop: For, name: str, source: ast.expr
 ) -> Iterator[tuple[Stmt, list[Stmt]]]:
     """Checks that all rounds which store to a name store the same value."""
-    first, stored = blocks.PureBlock(body, source), None
+    first = blocks.PureBlock(body, source)
+    stored = None
     for stmt in walk.statements_of(loop.body):
         if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
             kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type

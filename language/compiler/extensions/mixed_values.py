@@ -58,7 +58,8 @@ def admit(body: Builder, kind: Type, target: Type, node: ast.AST) -> None:
     resolver = body.shape.resolver
     if kind == OptionType(BOOL):  # a bare None
         return
-    kind, target = getattr(kind, "inner", kind), getattr(target, "inner", target)
+    kind = getattr(kind, "inner", kind)
+    target = getattr(target, "inner", target)
     match kind, target:
         case _ if kind == target:
             pass
@@ -237,8 +238,10 @@ def prepared(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`<` or `<=` of two values of one union. Both must be of one plain type, or numbers."""
     assert isinstance(left.type, UnionType)
-    block, variants = blocks.PureBlock(body, node), left.type.variants
-    left, right = block.let(left), block.let(right)
+    block = blocks.PureBlock(body, node)
+    variants = left.type.variants
+    left = block.let(left)
+    right = block.let(right)
     alike = []
     result: Expr = construct.truth(False)
     if left.type == NUMBERS:
@@ -252,7 +255,8 @@ def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Exp
             # is translated again with an order, which costs its symmetry.
             body.shape.resolver.capacities.compared_sorts.add(kind.sort.name)
             continue
-        (first, a), (second, b) = construct.opened(left, one), construct.opened(right, one)
+        first, a = construct.opened(left, one)
+        second, b = construct.opened(right, one)
         alike.append(construct.junction(Op.AND, [first, second]))
         result = construct.conditional(alike[-1], body.ordered(op, a, b, node), result)
     if left.type != NUMBERS:

@@ -61,7 +61,8 @@ def mapping(
     tests, inner = unions.opened_option(body, subject, node)
     if not (typed_dict(inner.type) or getattr(inner.type, "family", "") == "dict"):
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a plain dict", node)
-    whole, names = symbols.named(body, inner, source), {}
+    whole = symbols.named(body, inner, source)
+    names = {}
     for key, inside in zip(node.keys, node.patterns, strict=True):
         there = body.condition(written("K in D", key, K=key, D=whole))
         entry = body.expression(written("D[K]", key, K=key, D=whole))
@@ -86,7 +87,8 @@ def base_class(
     kind = able[0] if len(able) == 1 else UnionType(tuple(able))
     if kind != inner.type:
         tests.append(construct.junction(Op.OR, [construct.opened(inner, one)[0] for one in able]))
-    inner, names = narrow_to(body, inner, kind, source), {}
+    inner = narrow_to(body, inner, kind, source)
+    names = {}
     fields = getattr(getattr(body.meaning(node.cls), "value", None), "__match_args__", ())
     if len(node.patterns) > len(fields):
         body.fail(Code.CALL, f"{ast.unparse(node.cls)} has {len(fields)} field(s)", node)

@@ -27,8 +27,9 @@ from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
 from ..values.eager_operands import ChecksKeptFromFolding
 
-RECURSION_LIMIT, DEEPEST = 6, 20
-"""The default `recursion_limit`, and the largest."""
+# The default `recursion_limit`, and the largest.
+RECURSION_LIMIT = 6
+DEEPEST = 20
 
 MOST_COPIES = 400
 """Recursive calls that are inlined into one action or property, at most."""
@@ -37,7 +38,8 @@ MOST_COPIES = 400
 @hooks.enter_recursion.register
 def enter(body: Builder, child: Builder, node: ast.Call) -> None:
     """Count a recursive call, and cut it off if it is beyond the limit."""
-    shape, name = body.shape, child.node.name
+    shape = body.shape
+    name = child.node.name
     if body.unit[InlinedHelpers].recursive > MOST_COPIES:  # It has been reported.
         raise SkipStatement
     if child.function.__code__.co_name == "<lambda>":
@@ -114,9 +116,11 @@ def visits_in_any_order(body: Builder, loop: ast.For, source: Expr) -> bool:
     guard = ""
     match nodes:
         case [ast.If(test, [ast.Return(None | ast.Name())], []), *rest]:
-            guard, nodes = ast.unparse(test), rest
+            guard = ast.unparse(test)
+            nodes = rest
         case [ast.If(ast.Compare(left, [ast.NotIn()], right), rest, [])]:
-            guard, nodes = ast.unparse(ast.Compare(left, [ast.In()], right)), rest
+            guard = ast.unparse(ast.Compare(left, [ast.In()], right))
+            nodes = rest
     match nodes:
         case [
             ast.Expr(
@@ -133,7 +137,8 @@ def visits_in_any_order(body: Builder, loop: ast.For, source: Expr) -> bool:
             return False
     match inner:
         case ast.If(test, [call], []) if ast.unparse(test) == f"{other} not in {marks}":
-            inner, guard = call, guard or f"{own} in {marks}"
+            inner = call
+            guard = guard or f"{own} in {marks}"
     guarded = guard == f"{own} in {marks}" and own not in marks.split(".")
     if not (guarded and _recurs(body, inner, own, other)):
         return False

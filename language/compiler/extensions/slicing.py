@@ -135,7 +135,8 @@ def _times(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -
 
 def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
     """`items * times`."""
-    block, element = blocks.PureBlock(body, node), element_type(items.type)
+    block = blocks.PureBlock(body, node)
+    element = element_type(items.type)
     facts = aliases.facts_of(body.unit, items) & {FROZEN}
     empty = isinstance(items, Apply) and items.op is Op.SEQ and all(map(tuples.is_none, items.args))
     facts |= {UNKNOWN} if aliases.holds_live(element) and not empty else set()

@@ -147,7 +147,8 @@ def _written_key(body: Builder, cls: type) -> tuple[ast.expr, str] | None:
     if inspect.isfunction(greater) and greater.__code__.co_name != "_gt_from_lt":
         return None  # `max` would call the `>` that `order=True` gave a base class.
     function, _ = body.sources.function(less)
-    names, stmts = [one.arg for one in function.args.args], scopes.without_docstring(function)
+    names = [one.arg for one in function.args.args]
+    stmts = scopes.without_docstring(function)
     match stmts:
         case [ast.If(ast.UnaryOp(ast.Not(), test), _, []), *rest] if _passes(
             less, cls, test, names
@@ -242,18 +243,22 @@ def as_call(body: Builder, node: ast.stmt) -> ast.stmt:
     """`x[k] = v`, `del x[k]` or `x += y` as the call of the method that a record has for it."""
     match node:
         case ast.Assign([ast.Subscript(whole, key)], value):
-            name, args = "__setitem__", [key, value]
+            name = "__setitem__"
+            args = [key, value]
         case ast.AugAssign(ast.Subscript(whole, key) as entry, operator, value) if _of(
             body, whole, "__setitem__"
         ):
             read = edited(entry, ctx=ast.Load())
             if aliases.may_be_live(body.peek(read).type):
                 return node
-            name, args = "__setitem__", [key, ast.BinOp(read, operator, value)]
+            name = "__setitem__"
+            args = [key, ast.BinOp(read, operator, value)]
         case ast.Delete([ast.Subscript(whole, key)]):
-            name, args = "__delitem__", [key]
+            name = "__delitem__"
+            args = [key]
         case ast.AugAssign(whole, operator, value):
-            name, args = f"__i{_OPERATORS[type(operator)]}__", [value]
+            name = f"__i{_OPERATORS[type(operator)]}__"
+            args = [value]
             if not _of(body, whole, name):
                 return _rebinding(body, node)
         case _:
@@ -277,7 +282,8 @@ def as_call(body: Builder, node: ast.stmt) -> ast.stmt:
 
 def _rebinding(body: Builder, node: ast.AugAssign) -> ast.stmt:
     """`x += y` as `x = x + y` for a mutable record, whose other names keep the old object."""
-    name, read = _OPERATORS[type(node.op)], edited(node.target, ctx=ast.Load())
+    name = _OPERATORS[type(node.op)]
+    read = edited(node.target, ctx=ast.Load())
     if not (record_methods(body, f"__{name}__") or record_methods(body, f"__r{name}__")):
         return node
     kind = body.peek(read).type

@@ -90,7 +90,8 @@ def _method(body: Builder, text: Expr, name: str, node: ast.Call) -> Expr:
 
 def _joined(body: Builder, separator: Expr, node: ast.Call) -> Expr:
     block = blocks.PureBlock(body, node)
-    separator, items = block.let(separator), block.let(streams.sequence(body, node.args[0]))
+    separator = block.let(separator)
+    items = block.let(streams.sequence(body, node.args[0]))
     if not is_string(element_type(items.type)):
         advice = f"write `map(str, {ast.unparse(node.args[0])})`"
         body.fail(Code.TYPE, "join() takes strings", node.args[0], advice)

@@ -117,7 +117,9 @@ def _result(block: blocks.PureBlock, function: Callable[..., Any], row: Sequence
 
 
 def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
-    body, kind, calculated = block.body, value.type, construct.calculated
+    body = block.body
+    kind = value.type
+    calculated = construct.calculated
     universe = body.shape.universe
     match kind:
         case types.BoolType():
@@ -128,7 +130,8 @@ def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
                 size = calculated(Op.MAX, value, calculated(Op.NEG, value))
                 label = "the table of an operation on an int"
                 block.local(body.coerce(size, types.IntType(0, capacity), block.node, label))
-                low, high = max(low, -capacity), min(high, +capacity)
+                low = max(low, -capacity)
+                high = min(high, +capacity)
             numbers = range(low, max(low, high) + 1)
             return _TabulatedOperand(numbers, lambda at: calculated(Op.LT, value, numbers[at]))
         case types.EnumType(name, names):
@@ -140,7 +143,8 @@ def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
                 found, lambda at: Apply(types.BOOL, Op.LT, (value, Const(kind, names[at])))
             )
         case types.NodeType(sort):
-            nodes, rank = universe.nodes[sort.name], node_order.rank
+            nodes = universe.nodes[sort.name]
+            rank = node_order.rank
             return _TabulatedOperand(nodes, lambda at: calculated(Op.LT, rank(block, value), at))
         case types.UnionType(variants) if all(map(is_variant, variants)):
             printable = hooks.printable_variants(body, kind, block.node)
@@ -170,7 +174,8 @@ def _either(block: blocks.PureBlock, cases: list[tuple[Expr, Expr]]) -> _Tabulat
     values: list[Any] = []
     for count, (test, value) in enumerate(cases):
         guarded = blocks.PureBlock(block.body, block.node)
-        own, earlier = _operand(guarded, value), [one for one, _ in cases[:count]]
+        own = _operand(guarded, value)
+        earlier = [one for one, _ in cases[:count]]
         if guarded.out:
             block.out.append(If(test, tuple(guarded.out)))
         values += own.values

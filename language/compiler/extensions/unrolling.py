@@ -25,7 +25,8 @@ Block = tuple[Stmt, ...]
 @hooks.unrolled.register
 def unrolled(body: Builder, loop: For, flags: Collection[str], node: ast.While) -> Block:
     """The rounds of a loop over `range(n)`, which ends by setting one of the flags."""
-    rounds, paths = most_elements(loop.binder.source.type), _paths(loop.body, flags)
+    rounds = most_elements(loop.binder.source.type)
+    paths = _paths(loop.body, flags)
     most = max(n for n in range(DEEPEST + 2) if paths**n <= MOST_PATHS)
     if rounds > most:
         advice = "take one round in each step: write `if` for `while`"
@@ -33,7 +34,8 @@ def unrolled(body: Builder, loop: For, flags: Collection[str], node: ast.While) 
             advice = f"write `while_limit = {most - 1}` in the class, or {advice}"
         message = f"{rounds - 1} rounds are too many for a loop with these choices"
         body.fail(Code.SIZE, message, node.test, advice)
-    name, kind = loop.binder.name, loop.binder.type
+    name = loop.binder.name
+    kind = loop.binder.type
     later: Block = ()
     for number in reversed(range(rounds)):
         later = (Bind(name, kind, Const(kind, number)), *_followed(loop.body, later, flags))

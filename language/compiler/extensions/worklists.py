@@ -66,9 +66,11 @@ def ignores_order(body: Builder, node: ast.Call | ast.For) -> bool:
 def any_of(block: blocks.PureBlock, source: Expr, loop: SourceSpan) -> Local:
     """An element of a collection. The `while` at a place will be tried with each."""
     binder, item = block.each(source)
-    found, key = block.empty(item.type, 1), (block.span, binder.name)
+    found = block.empty(item.type, 1)
+    key = (block.span, binder.name)
     block.loop([binder], block.set(found, block.listed(item)))
-    block.body.unit[OrderTracker].picks[key], block.body.unit[OrderTracker].drained[key] = "", loop
+    block.body.unit[OrderTracker].picks[key] = ""
+    block.body.unit[OrderTracker].drained[key] = loop
     return block.local(block.at(found, construct.integer(0), "the worklist"))
 
 
@@ -158,7 +160,8 @@ def _adds_to_both(first: ast.stmt, second: ast.stmt, operand: set[str], *, singl
 
 def _is_private(body: Builder, name: str) -> bool:
     """True if a collection can be reached only by this name, and only from this function."""
-    local, known = body.names.get(name), body.unit[AliasTable].facts
+    local = body.names.get(name)
+    known = body.unit[AliasTable].facts
     if not isinstance(local, Local) or name not in assigned_in(body.node.body):
         return False
     inner = [n for n in parents_in(body.node) if isinstance(n, ast.FunctionDef | ast.Lambda)]
@@ -188,7 +191,10 @@ class _WorklistLoop:
     """One loop. `known` is always the names that the current round has bound so far."""
 
     def __init__(self, body: Builder, loop: ast.While, driver: str, seen: str) -> None:
-        self.body, self.loop, self.driver, self.seen = body, loop, driver, seen
+        self.body = body
+        self.loop = loop
+        self.driver = driver
+        self.seen = seen
         self.varying = {*assigned_in(loop.body), driver, seen}
         self.taken = ""  # the element of the round, in a search that marks it
         self.results: set[str] = set()
@@ -215,7 +221,8 @@ class _WorklistLoop:
 
     def _leaks(self) -> bool:
         """True if code outside the loop may read a name of its last round."""
-        inside, parents = set(ast.walk(self.loop)), parents_in(self.body.node)
+        inside = set(ast.walk(self.loop))
+        parents = parents_in(self.body.node)
         for name in self.varying - {self.driver, self.seen}:
             for use in parents.keys() - inside:
                 if isinstance(use, ast.Name) and use.id == name:

@@ -213,7 +213,8 @@ def inline_value(
     if inspect.isgeneratorfunction(target.function):
         return hooks.list_generator(body, target, node)
     child = child_body(body, target, node)
-    child.tested, child.iterators = tested, []
+    child.tested = tested
+    child.iterators = []
     made = value_of_call(body, child, target, node)
     if child.iterators:
         return hooks.take_iterator(body, target, node, made, may_fail=any(child.iterators))
@@ -225,7 +226,8 @@ def inline_value(
 def value_of_call(body: Builder, child: Builder, target: InlineTarget, node: ast.Call) -> Expr:
     """Bind the arguments of a helper without effects, and translate it."""
     unit = body.unit
-    outside, unit.outside = unit.outside, len(unit.names)
+    outside = unit.outside
+    unit.outside = len(unit.names)
     try:
         binds = bind_arguments(body, child, target, node, by_value=False)
         result = value_of(child)
@@ -268,7 +270,8 @@ def _return_type(child: Builder) -> Type | None:
 def inline_procedure(body: Builder, target: InlineTarget, node: ast.Call) -> list[Stmt]:
     """A call of a helper for its effects."""
     child = child_body(body, target, node)
-    child.effects, child.guards = body.effects, body.guards
+    child.effects = body.effects
+    child.guards = body.guards
     binds = bind_arguments(body, child, target, node, by_value=True)
     statements, _ = child.block(scopes.without_docstring(child.node), None)
     _returned(body, child, statements)
@@ -280,7 +283,8 @@ def inline_effects(
 ) -> tuple[list[Stmt], Expr]:
     """A call of a helper for both its effects and its value."""
     child = child_body(body, target, node)
-    child.effects, child.guards = body.effects, body.guards
+    child.effects = body.effects
+    child.guards = body.guards
     binds = bind_arguments(body, child, target, node, by_value=True)
     child.tested = tested
     expected = _return_type(child)

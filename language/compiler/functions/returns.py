@@ -70,22 +70,30 @@ def is_test(body: Builder, value: ast.expr) -> bool:
 
 def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -> Do:
     """The value of a helper with several statements."""
-    unit, function = body.unit, body.node
+    unit = body.unit
+    function = body.node
     result = unit.fresh("result")
     if expected is not None:
         unit.hint(result, expected)
     optional = expected is None or isinstance(expected, OptionType)
     if (optional or body.tested) and len(body.calls) > 1 and scopes.has_value(function):
         nodes = [*nodes, _implicit_return(function)]
-    names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
-    taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
+    names = dict(body.names)
+    narrowed = dict(body.narrowed)
+    grown = len(unit.grown)
+    taken = dict(unit.names)
+    ruled_out = set(unit.ruled_out)
+    bound = set(unit.bound)
     made, ended = body.block(nodes, result)
     # Recursion would repeat it at each level.
     once = body.effects or unit[InlinedHelpers].recursive
     if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]
-        body.names, body.narrowed, unit.names, unit.ruled_out = names, narrowed, taken, ruled_out
+        body.names = names
+        body.narrowed = narrowed
+        unit.names = taken
+        unit.ruled_out = ruled_out
         unit.bound = bound
         made, ended = body.block(nodes, result)
     if body.errors:
@@ -94,7 +102,8 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
         message = f"{function.name}() does not return a value on every way through"
         advice = "end it with `return ...`, or with `assert False` if the end is never reached"
         body.fail(Code.EFFECT, message, function, advice)
-    kind, block = unit.type_of(result, expected or BOOL), tuple(made)
+    kind = unit.type_of(result, expected or BOOL)
+    block = tuple(made)
     own = own_statements(function)
     raises = function.returns is not None and result not in unit.bound
     if expected is None and (raises or any(isinstance(one, RecursionCutoff) for one in own)):

@@ -24,11 +24,13 @@ def as_search(loop: For, flag: str, outer: frozenset[str]) -> tuple[Expr, Block]
     endings: list[Block] = []
 
     def stops(body: Block, varying: frozenset[str]) -> Expr | None:
-        first, test = body, None
+        first = body
+        test = None
         match body:
             case (*before, Bind(name)) if name == flag:
                 count = next(i for i in range(len(body)) if _is_fixed(tuple(before), i, varying))
-                first, test = body[:count], construct.truth(True)
+                first = body[:count]
+                test = construct.truth(True)
                 endings.append(body[count:-1])
             case (*_, If(condition, then, orelse) as last) if flag in locals_bound(last):
                 first = body[:-1]

@@ -55,7 +55,8 @@ def _overloaded(body: Builder, node: ast.Call, _: Type | None) -> Expr:
     fitting = [types for types in overloads if len(types) == len(node.args)]
     values = []
     for at, given in enumerate(arguments.exactly(body, node, len((fitting or [*overloads])[0]))):
-        value, wanted = none_checks.operand(body, given), tuple(types[at] for types in fitting)
+        value = none_checks.operand(body, given)
+        wanted = tuple(types[at] for types in fitting)
         if not isinstance(value.type, wanted):
             if IntType not in wanted:
                 message = f"{ast.unparse(node.func)}() does not take {describe(value.type)}"

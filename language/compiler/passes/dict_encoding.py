@@ -92,7 +92,8 @@ class DictEncoder:
     def visit(self, node: Any) -> Any:
         if isinstance(node, Comprehension) and node.fold is not Fold.MAP:
             node = mapped(node, _over_slots)
-        old, node = node, mapped(node, self.visit)
+        old = node
+        node = mapped(node, self.visit)
         self.span = getattr(node, "span", None) or self.span
         if isinstance(node, Assign | Mutate):
             return DictWrite(self, node).statements()
@@ -211,7 +212,8 @@ class DictEncoder:
     def within(self, key: Expr, kind: Type) -> Expr:
         """Test that a value belongs to a type with few values."""
         if isinstance(key.type, IntType) and isinstance(kind, IntType):
-            low, high = construct.integer(kind.low), construct.integer(kind.high)
+            low = construct.integer(kind.low)
+            high = construct.integer(kind.high)
             return self.apply(Op.AND, self.apply(Op.LE, low, key), self.apply(Op.LE, key, high))
         binder, other = self.each("key", construct.domain(kind))
         return Comprehension(BOOL, Fold.ANY, (binder,), self.same(other, key), span=self.span)
@@ -221,7 +223,8 @@ class DictEncoder:
         return construct.fields_of(found)[0] if isinstance(kind.value, OptionType) else found
 
     def item(self, whole: Expr, key: Expr, label: str) -> Expr:
-        kind, slot = dicts.type_of(whole), self.slot(whole, key)
+        kind = dicts.type_of(whole)
+        slot = self.slot(whole, key)
         if kind.family not in ("Counter", "defaultdict"):
             return self.value(kind, slot, NO_KEY + (label or "the dict"))
         default = self.visit(self.body.plain_value(kind.default, kind.value, ast.Constant(None)))
@@ -282,7 +285,8 @@ class DictEncoder:
         return Apply(_slot_type(kind), Op.COERCE, (boxed,), span=self.span)
 
     def stored(self, whole: Expr, key: Expr, value: Expr, label: str) -> Expr:
-        kind, label = dicts.type_of(whole), label or "the dict"
+        kind = dicts.type_of(whole)
+        label = label or "the dict"
 
         def removed(whole: Expr, key: Expr) -> Expr:
             changed = self.stored(whole, self.convert(key, kind.key), value, label)
@@ -291,7 +295,8 @@ class DictEncoder:
         def replaced(whole: Expr, key: Expr, value: Expr) -> Expr:
             binder, own, _ = self.entries(whole)
             binder = replace(binder, condition=construct.negation(self.same(own, key)))
-            held, old = binder.source.type, Local(binder.type, binder.name)
+            held = binder.source.type
+            old = Local(binder.type, binder.name)
             others = Comprehension(held, Fold.SET, (binder,), old, span=self.span)
             if dicts.is_absent(value):
                 return others
@@ -318,9 +323,11 @@ class DictEncoder:
 
     def placed(self, whole: Expr, key: Expr, value: Expr, label: str = "", end: str = "") -> Expr:
         """An OrderedDict with a key set or removed. An old key stays in place, or goes to `end`."""
-        kind, held = dicts.type_of(whole), self.held(whole)
+        kind = dicts.type_of(whole)
+        held = self.held(whole)
         binder, own, _ = self.entries(whole)
-        entry, hit = Local(binder.type, binder.name), self.same(own, key)
+        entry = Local(binder.type, binder.name)
+        hit = self.same(own, key)
         made = self.collected(held.type, replace(binder, condition=construct.negation(hit)), entry)
         if not dicts.is_absent(value):
             item = [self.convert(key, kind.key, FITS), self.convert(value, kind.value)]
@@ -471,13 +478,17 @@ class DictWrite:
         self.out: list[Stmt] = []
 
     def statements(self) -> Stmt | tuple[Stmt, ...]:
-        make, stmt, place = self.make, self.stmt, self.stmt.place
+        make = self.make
+        stmt = self.stmt
+        place = self.stmt.place
         old: Expr = Var(make.body.shape.variables[place.var].type, place.var)
         first = _first_dict(old.type, len(place.steps))
         if first is None:
             return stmt
         new = make.local("value", stmt.value, self.out) if isinstance(stmt, Assign) else None
-        levels, steps, wanted = [], [], []
+        levels = []
+        steps = []
+        wanted = []
         for depth, step in enumerate(place.steps):
             at = make.local("key", step.key if isinstance(step, Key) else step.index, self.out)
             label = place_name(replace(place, steps=place.steps[:depth]))
@@ -529,7 +540,9 @@ class DictWrite:
         return make.convert(make.apply(Op.CONCAT, before, after), holder.type)
 
     def changed(self, old: Expr) -> Expr:
-        make, stmt, label = self.make, self.stmt, place_name(self.stmt.place)
+        make = self.make
+        stmt = self.stmt
+        label = place_name(self.stmt.place)
         assert isinstance(stmt, Mutate)
         args = [make.local("element", arg, self.out) for arg in stmt.args]
         match stmt.change:

@@ -180,7 +180,8 @@ def not_disabling(stmt: Stmt) -> Expr:
         case Require(test):
             return test
         case Choose(Binder(source=source, condition=None)):
-            op, args = getattr(source, "op", None), getattr(source, "args", ())
+            op = getattr(source, "op", None)
+            args = getattr(source, "args", ())
             if not (op is Op.DOMAIN or (op in (Op.SET, Op.SEQ) and args)):
                 return construct.comparison(Op.LT, construct.integer(0), construct.size(source))
         case Choose(binder):

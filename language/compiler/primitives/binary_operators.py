@@ -40,7 +40,8 @@ def _sets(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr)
     if not (isinstance(left.type, SetType) and isinstance(right.type, SetType)):
         return None
     left, right = body.unify(left, right, node)
-    kind, op = left.type, SET_OPERATORS[type(sign)]
+    kind = left.type
+    op = SET_OPERATORS[type(sign)]
     assert isinstance(kind, SetType)
     if op is Op.UNION and kind.capacity is not None:
         kind = SetType(kind.element, 2 * kind.capacity)
@@ -52,7 +53,8 @@ def _exclusive(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.exp
     if not (isinstance(left.type, SetType) and isinstance(right.type, SetType)):
         return None
     block = blocks.PureBlock(body, node)
-    left, right = block.let(left), block.let(right)
+    left = block.let(left)
+    right = block.let(right)
     ours = body.binary(ast.Sub(), left, right, node)
     theirs = body.binary(ast.Sub(), right, left, node)
     return block.done(body.binary(ast.BitOr(), ours, theirs, node))

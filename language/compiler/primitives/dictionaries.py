@@ -76,7 +76,8 @@ def _view(body: Builder, whole: Expr, made: Expr, node: ast.Call) -> Expr:
 def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
     if len(node.args) not in (1, 2) or node.keywords:
         return None
-    kind, span = whole.type, body.span(node)
+    kind = whole.type
+    span = body.span(node)
     assert isinstance(kind, DictType | MapType)
     key = key_for(body, kind, node.args[0])
     hint = None if is_blank_dict(kind) else kind.value

@@ -34,9 +34,11 @@ def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> Mu
         index = block.let(body.int_expression(node.args[0]))
         new = slices.with_item(block, old, index, None)
     elif name == "pop":
-        index, new = integer(-1), block.take(old, integer(-1))
+        index = integer(-1)
+        new = block.take(old, integer(-1))
     else:
-        index, new = integer(0), block.drop(old, integer(1))
+        index = integer(0)
+        new = block.drop(old, integer(1))
     taken = aliases.bind_removed(body, block.at(old, index), block.out, node)
     sharing.note_taken(body.unit, taken, old)
     return MutatorResult(new, taken)
@@ -126,7 +128,8 @@ def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 
 @METHODS.entry((list, "count"), (tuple, "count"))
 def _count(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, base = blocks.PureBlock(body, node), tuples.as_sequence(body, base, node)
+    block = blocks.PureBlock(body, node)
+    base = tuples.as_sequence(body, base, node)
     arguments.require_count(body, node, name, range(1, 2))
     binder, one = block.each(base)
     wanted = block.let(arguments.item(body, node.args[0], arguments.element_hint(base)))
@@ -135,6 +138,7 @@ def _count(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 
 @METHODS.entry((list, "index"), (tuple, "index"))
 def _index(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, base = blocks.PureBlock(body, node), tuples.as_sequence(body, base, node)
+    block = blocks.PureBlock(body, node)
+    base = tuples.as_sequence(body, base, node)
     arguments.require_count(body, node, name, range(1, 4))
     return block.done(_position(block, block.let(base), node))

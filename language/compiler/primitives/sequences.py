@@ -56,7 +56,8 @@ def _sequence(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 def _stepped(body: Builder, node: ast.Call) -> Expr:
     """`range(first, last, step)`, as a sequence."""
-    block, calculated = blocks.PureBlock(body, node), construct.calculated
+    block = blocks.PureBlock(body, node)
+    calculated = construct.calculated
     first, last, step = (block.let(body.int_expression(one)) for one in node.args)
     count = calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.SUB, first, last), step))
     binder, at = streams.counting(block, count)

@@ -82,8 +82,10 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
     if not node.args:
         return None
     function = body.called(node)
-    block, (first, *others) = blocks.PureBlock(body, node), node.args
-    name, owner = function.__name__, function.__objclass__.__name__
+    block = blocks.PureBlock(body, node)
+    first, *others = node.args
+    name = function.__name__
+    owner = function.__objclass__.__name__
     if isinstance(first, ast.Starred):
         sets = block.let(body.listed(first.value))
         base = block.local(block.at(sets, integer(0), "the list of arguments"))
@@ -168,7 +170,8 @@ def _operation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 @METHODS.entry((set, "issubset"), (set, "issuperset"), (set, "isdisjoint"))
 def _relation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     arguments.require_count(body, node, name, range(1, 2))
-    block, (given,) = blocks.PureBlock(body, node), node.args
+    block = blocks.PureBlock(body, node)
+    (given,) = node.args
     if name != "issubset" and callees.generator_called(body, given):
         form = f"all(_each {'not in' if name == 'isdisjoint' else 'in'} S for _each in G)"
         whole = symbols.named(body, block.let(base), node)

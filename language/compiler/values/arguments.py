@@ -47,7 +47,8 @@ def given(body: Builder, node: ast.Call, *parameters: str) -> dict[str, ast.expr
 
 def applied(body: Builder, function: ast.expr, *values: Expr, tested: bool = False) -> Expr:
     """The result of a function that is given as an argument, such as `key=`."""
-    names, narrowed = dict(body.names), dict(body.narrowed)
+    names = dict(body.names)
+    narrowed = dict(body.narrowed)
     try:
         if isinstance(function, ast.Lambda):
             result = _lambda(body, function, values)
@@ -58,7 +59,8 @@ def applied(body: Builder, function: ast.expr, *values: Expr, tested: bool = Fal
         ordering.require_fixed(body, made, function)
         return made
     finally:
-        body.names, body.narrowed = names, narrowed
+        body.names = names
+        body.narrowed = narrowed
 
 
 def _lambda(body: Builder, function: ast.Lambda, values: tuple[Expr, ...]) -> ast.expr:

@@ -75,7 +75,8 @@ def element_type(source: Expr) -> types.Type:
 @contextlib.contextmanager
 def binders_of(body: Builder, generators: list[ast.comprehension]) -> Iterator[tuple[Binder, ...]]:
     """Binders for the `for ... in ... if ...` parts; the names are bound within the context."""
-    names, before = dict(body.names), dict(body.narrowed)
+    names = dict(body.names)
+    before = dict(body.narrowed)
     defined = set(body.unit.defined)
     binders: list[Binder] = []
     try:
@@ -85,7 +86,8 @@ def binders_of(body: Builder, generators: list[ast.comprehension]) -> Iterator[t
             binders += _binders(body, generator)
         yield tuple(binders)
     finally:
-        body.names, body.narrowed = names, before
+        body.names = names
+        body.narrowed = before
         body.unit.defined = defined
 
 
@@ -206,7 +208,8 @@ def folded(
     other = body.require_int(body.expression(default), default)
     assert isinstance(other.type, types.IntType)
     kind = types.IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
-    value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
+    value = body.coerce(value, kind, node.elt)
+    other = body.coerce(other, kind, default)
     made = Comprehension(kind, fold, binders, value, other, span=span)
     return eager_operands.after(body, [other], made)
 

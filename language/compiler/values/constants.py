@@ -79,10 +79,12 @@ def covers(body: Builder, node: ast.expr, keys: Sequence[ast.expr]) -> bool:
 
 def in_order(body: Builder, node: ast.expr) -> Expr | None:
     """The keys, values or items of a constant dict as a sequence. None for anything else."""
-    view, whole = "keys", node
+    view = "keys"
+    whole = node
     match node:
         case ast.Call(ast.Attribute(inner, "keys" | "values" | "items" as name), [], []):
-            view, whole = name, inner
+            view = name
+            whole = inner
     value = symbols.constant_named(body, whole)
     if not isinstance(value, Mapping) or isinstance(value, defaultdict) or not value:
         return None

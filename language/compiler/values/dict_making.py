@@ -87,7 +87,8 @@ def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
     if not isinstance(made := hooks.with_known_keys(body, node, expected), ast.Dict):
         return made
     node = made
-    result, hint = empty_dict(body, expected), wanted_type(expected)
+    result = empty_dict(body, expected)
+    hint = wanted_type(expected)
     inner = None if hint is None else hint.value
     if inner is None and any(map(scopes.is_none, node.values)):
         pairs = zip(node.keys, node.values, strict=True)

@@ -47,7 +47,8 @@ def _checks_type(part: Apply) -> bool:
 
 def keeping_claims(body: Builder, node: ast.expr, value: Expr) -> Expr:
     """Put back operands with assertions that were folded away, as in `isinstance(f(x), A)`."""
-    known, kept = body.unit[ChecksKeptFromFolding].claiming, locals_bound(value)
+    known = body.unit[ChecksKeptFromFolding].claiming
+    kept = locals_bound(value)
     operands = [known.pop(one) for one in _strict(node) if one in known]
     lost = [
         one

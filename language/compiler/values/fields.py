@@ -45,7 +45,8 @@ def place(body: Builder, outer: Path, target: ast.Attribute | ast.Subscript) -> 
     read = body.translate(target, None)
     kind = body.expression(target.value).type
     if not (isinstance(kind, RecordType) and is_mutable(kind)):
-        whole, name = ast.unparse(target.value), getattr(target, "attr", "field")
+        whole = ast.unparse(target.value)
+        name = getattr(target, "attr", "field")
         advice = f"build another one: `{whole} = dataclasses.replace({whole}, {name}=...)`"
         if getattr(kind, "spelled", "") == "NamedTuple":
             advice = f"build another one: `{whole} = {whole}._replace({name}=...)`"

@@ -34,7 +34,8 @@ def members(body: Builder, nodes: Nodes[Any], node: ast.expr) -> Expr:
     every = construct.domain(NodeType(nodes.sort), body.span(node))
     if not nodes.sort.groups:
         return every
-    block, first = blocks.PureBlock(body, node), min(one.index for one in nodes)
+    block = blocks.PureBlock(body, node)
+    first = min(one.index for one in nodes)
     binder, member = block.each(every)
     if first:
         binder = construct.where(binder, construct.calculated(Op.LE, first, rank(block, member)))

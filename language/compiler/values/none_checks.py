@@ -115,7 +115,8 @@ def _has_option(body: Builder, path: ast.expr) -> bool:
     """True if the variable or local at the root of a path has an optional part."""
     name = ""
     while isinstance(path, ast.Attribute | ast.Subscript):
-        name, path = getattr(path, "attr", ""), path.value
+        name = getattr(path, "attr", "")
+        path = path.value
     found = body.names.get(getattr(path, "id", ""))
     if isinstance(found, Expr):
         kind = body.unit.type_of(found.name, found.type) if type(found) is Local else found.type

@@ -59,7 +59,8 @@ def made(body: Builder, cls: type, node: ast.Call) -> Expr:
 
 def refuse_spread(body: Builder, cls: type, keyword: ast.keyword) -> NoReturn:
     """Refuse a `**` in the call of a record's class."""
-    first, text = (*field_names(cls), "field")[0], ast.unparse(keyword.value)
+    first = (*field_names(cls), "field")[0]
+    text = ast.unparse(keyword.value)
     message = "`**` must come last, with a dict from strings to values that cannot change"
     advice = f'name the fields: `{cls.__name__}({first}={text}["{first}"], ...)`'
     body.fail(Code.CALL, message, keyword, advice)
@@ -79,7 +80,8 @@ def _finished(body: Builder, kind: RecordType, args: dict[str, Expr], node: ast.
 
 def by_name(body: Builder, cls: type, node: ast.Call) -> dict[str, ast.expr]:
     """The arguments in the call of a record's class, by their fields."""
-    names, what = positional(cls), cls.__name__
+    names = positional(cls)
+    what = cls.__name__
     if len(node.args) > len(names) or any(isinstance(a, ast.Starred) for a in node.args):
         body.fail(Code.CALL, f"{what} takes {len(names)} value(s): {', '.join(names)}", node)
     given = dict(zip(names, node.args, strict=False))

@@ -53,7 +53,8 @@ def _computed_key(body: Builder, value: Expr, among: LazyIterable, at: ast.expr)
         return None
     if (key := hooks.computed_key(body, value, at)) is None:
         return None
-    block, zero = blocks.PureBlock(body, at), construct.integer(0)
+    block = blocks.PureBlock(body, at)
+    zero = construct.integer(0)
     several = construct.calculated(Op.LT, 1, construct.size(among.binders[0].source))
     if not types.is_tuple(key.type):
         return block.either(several, key, zero)
@@ -75,7 +76,8 @@ def _item_key(body: Builder, source: ast.expr, item: Expr) -> Callable[[Expr], E
 
 
 def _less(block: blocks.PureBlock, left: Expr, right: Expr) -> Expr:
-    body, node = block.body, block.node
+    body = block.body
+    node = block.node
     if SpecFeature.SPECIAL not in body.shape.resolver.features:  # An own `__lt__` may accept None.
         left = none_checks.present(body, left, node, _COMPARED)
         right = none_checks.present(body, right, node, _COMPARED)
@@ -173,7 +175,8 @@ def _counted(block: blocks.PureBlock, elements: LazyIterable, most: int) -> Expr
 def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     """`min` or `max`. None leaves plain ints or members to the operators of the IR."""
     several = len(node.args) > 1 or any(isinstance(one, ast.Starred) for one in node.args)
-    call, names = node, dict(body.unit.names)
+    call = node
+    names = dict(body.unit.names)
     if several:
         call = edited(node, args=[ast.copy_location(ast.List(node.args, ast.Load()), node)])
     given = arguments.given(body, call, "iterable", "*", "key=", *["default="] * (not several))
@@ -185,7 +188,8 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
         body.unit.names = names
         if not truths and not isinstance(without_none(kind), types.RecordType | types.SeqType):
             return None
-    block, elements = blocks.PureBlock(body, node), body.stream(given["iterable"])
+    block = blocks.PureBlock(body, node)
+    elements = body.stream(given["iterable"])
     if "key" not in given and _compares_each(body, node):
         present = none_checks.present(body, elements.value, node, "an argument of {} is None")
         elements = elements._replace(value=present)
@@ -194,7 +198,8 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     numbers = all(isinstance(one.type, types.IntType) for one in (elements.value, default) if one)
     if numbers and "key" not in given and not several:
         if isinstance(source := given["iterable"], ast.GeneratorExp):
-            body.unit.names, fold = taken, Fold.MAX if largest else Fold.MIN
+            body.unit.names = taken
+            fold = Fold.MAX if largest else Fold.MIN
             return comprehensions.folded(body, fold, *elements, source, given.get("default"))
         body.unit.names = names
         return None
@@ -210,7 +215,8 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
 
     if _has_no_first(body, elements):
         values = block.let(block.gathered(*elements))
-        (binder, item), (rivals, rival) = block.each(values), block.each(values)
+        binder, item = block.each(values)
+        rivals, rival = block.each(values)
         rank = key(rival)
         beaten: Expr = Comprehension(types.BOOL, Fold.ANY, (rivals,), beats(rank, key(item)))
         if isinstance(rank.type, types.OptionType):  # A lone None is compared with nothing.
@@ -220,7 +226,8 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
         best = block.gathered([construct.where(binder, construct.negation(beaten))], item)
         found = _only(block, best, "max" if largest else "min", tried=_is_of_dict(elements))
     else:
-        found, inner = block.empty(elements.value.type, 1), blocks.PureBlock(body, node)
+        found = block.empty(elements.value.type, 1)
+        inner = blocks.PureBlock(body, node)
         value = inner.let(elements.value)
         better = beats(inner.let(key(value)), key(block.at(found, construct.integer(0))))
         test = construct.junction(Op.OR, [_is_empty(found), better])
@@ -236,9 +243,12 @@ def _compares_each(body: Builder, node: ast.Call) -> bool:
 
 def _by_method(block: blocks.PureBlock, elements: LazyIterable, *, largest: bool) -> Local:
     """A list of the element that `min` or `max` ends with, by the comparisons that Python makes."""
-    body, node = block.body, block.node
-    found, inner = block.empty(elements.value.type, 1), blocks.PureBlock(body, node)
-    value, best = inner.let(elements.value), block.at(found, construct.integer(0))
+    body = block.body
+    node = block.node
+    found = block.empty(elements.value.type, 1)
+    inner = blocks.PureBlock(body, node)
+    value = inner.let(elements.value)
+    best = block.at(found, construct.integer(0))
     better = hooks.special_comparison(body, ast.Gt() if largest else ast.Lt(), value, best, node)
     assert better is not None
     test = construct.junction(Op.OR, [_is_empty(found), better])
@@ -249,7 +259,8 @@ def _by_method(block: blocks.PureBlock, elements: LazyIterable, *, largest: bool
 def first(body: Builder, node: ast.Call) -> Expr:
     """`next(iterator, default)`."""
     given = arguments.given(body, node, "iterator", "default=")
-    block, source = blocks.PureBlock(body, node), given["iterator"]
+    block = blocks.PureBlock(body, node)
+    source = given["iterator"]
     elements = body.stream(source)
     if not (body.is_lazy(source) or streams.IS_ITERATOR.get(source)):
         advice = f"write `next(iter({ast.unparse(source)}))`"

@@ -60,11 +60,13 @@ def backwards(block: blocks.PureBlock, items: Expr) -> Expr:
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`<` or `<=` of two sequences: the first difference decides, or else the lengths."""
     block = blocks.PureBlock(body, node)
-    left, right = block.let(left), block.let(right)
+    left = block.let(left)
+    right = block.let(right)
     common = block.let(construct.calculated(Op.MIN, size(left), size(right)))
     binder, at = block.below(common)
     differs = construct.negation(block.equal(block.at(left, at), block.at(right, at)))
-    kind, binders = IntType(0, construct.bounds(common).high), (construct.where(binder, differs),)
+    kind = IntType(0, construct.bounds(common).high)
+    binders = (construct.where(binder, differs),)
     ends = block.fitted(at, kind), block.fitted(common, kind)
     first = block.let(Comprehension(kind, Fold.MIN, binders, *ends, block.span))
     hooks.sort_key(body, block.at(left, first), op, node)  # Python applies `op` itself.

@@ -84,7 +84,8 @@ def _split(body: Builder, target: ast.Tuple | ast.List, value: Expr) -> list[tup
         if isinstance(value.type, RecordType):
             advice = f"read its fields by name, or write `class {value.type.name}(NamedTuple):`"
         body.fail(Code.TYPE, f"{describe(value.type)} cannot be unpacked here", target, advice)
-    star, wanted = _star(target), len(target.elts)
+    star = _star(target)
+    wanted = len(target.elts)
     used = star is not None and ast.unparse(target.elts[star]) != "*_"
     items = tuples.gathered(body, value, wanted, star, target if used else None)
     if len(items) != wanted:

@@ -91,7 +91,8 @@ def of_sequence(body: Builder, sequence: Expr, target: Type, label: str) -> Expr
     target = without_none(target)
     if not (isinstance(target, RecordType) and is_tuple(target) and class_of(sequence) == "tuple"):
         return sequence
-    count, span = len(target.fields), sequence.span
+    count = len(target.fields)
+    span = sequence.span
     held = Local(sequence.type, body.unit.fresh("items"))
     size = Apply(IntType(count, count), Op.COERCE, (construct.size(held),), label=label, span=span)
     first = Bind(held.name, held.type, sequence), Bind(body.unit.fresh("size"), size.type, size)
@@ -169,7 +170,8 @@ def joined(left: Expr, right: Expr, span: SourceSpan) -> Expr:
 
 def subscript(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
     """`t[0]`, `t[-1]`, `t[1:]`, and `t[i]` if the items have a common type."""
-    items, span = construct.fields_of(whole), body.span(node)
+    items = construct.fields_of(whole)
+    span = body.span(node)
     if isinstance(node.slice, ast.Slice):
         ends = [_known(body, end) for end in (node.slice.lower, node.slice.upper, node.slice.step)]
         if ends[2] == 0:
@@ -231,7 +233,8 @@ def spread(
     sequence: Expr, count: int, star: int | None, span: SourceSpan | None
 ) -> tuple[Expr, list[Expr]]:
     """The test that a sequence fits `count` targets, of which one may be starred, and its parts."""
-    kind, number = sequence.type, construct.integer
+    kind = sequence.type
+    number = construct.integer
     assert isinstance(kind, SeqType)
     items: list[Expr] = []
     for at in range(count):

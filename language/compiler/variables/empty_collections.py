@@ -132,7 +132,8 @@ def _is_only_empty(function: ast.FunctionDef, name: str) -> bool:
 def explore(body: Builder, node: ast.stmt) -> None:
     """Look for stores below a test that has failed, perhaps for want of an element type."""
     if isinstance(node, ast.If) and body.unit[UntypedEmptyLocals].locals:
-        sink, body.sink = body.sink, type(body.sink)()
+        sink = body.sink
+        body.sink = type(body.sink)()
         for arm in (node.body, node.orelse):
             body.block(arm, None)
         body.sink = sink

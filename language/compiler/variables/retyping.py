@@ -62,7 +62,9 @@ def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
     """A set as a list, for a name that also gets a list and is only looped over."""
     if not isinstance(value.type, SetType | SeqType):
         return value
-    unit, name, found = body.unit, target.id, body.names.get(target.id)
+    unit = body.unit
+    name = target.id
+    found = body.names.get(target.id)
     if name in body.interim:  # the result of a conditional expression with effects
         match parents_in(body.node).get(body.interim[name]):
             case ast.Assign([ast.Name(name)]):

@@ -94,7 +94,8 @@ def by_position(body: Builder, node: ast.expr, length: int) -> None:
 
 def unbound(body: Builder, node: ast.Name) -> NoReturn:
     """Handle the read of a name that may have no value."""
-    name, nodes = node.id, body.node.body
+    name = node.id
+    nodes = body.node.body
     keep_loop_name(body, name)
     nested = assigned_in([one for one in nodes if own_statements(one)])
     inner = (one for one in ast.walk(body.node) if one is not body.node)

@@ -281,7 +281,8 @@ class LoopOrderAnalysis:
         if answer is not None:
             return self._block(stmt.then if answer else stmt.orelse, known)
         before = self._guards, self._always
-        self._guards, self._always = (*self._guards, known.plain(stmt.condition)), False
+        self._guards = (*self._guards, known.plain(stmt.condition))
+        self._always = False
         for arm, truth in ((stmt.then, True), (stmt.orelse, False)):
             self._block(arm, known.after(stmt.condition, truth))
         self._guards, self._always = before
@@ -293,7 +294,8 @@ class LoopOrderAnalysis:
         kept: Assign | Bind
         match stmt:
             case If(condition, (Assign(place, value) as kept,), ()) if _is_entry(place):
-                name, keys = f"self.{place.var}", tuple(known.plain(key) for key in _keys(place))
+                name = f"self.{place.var}"
+                keys = tuple(known.plain(key) for key in _keys(place))
             case If(condition, (Bind(name, _, value) as kept,), ()) if name in self.carried:
                 pass
             case _:
@@ -317,7 +319,8 @@ class LoopOrderAnalysis:
     def _for(self, binder: Binder, body: tuple[Stmt, ...], known: KnownFacts) -> KnownFacts:
         self._binder(binder, known)
         known = known.behind(body)
-        before, self._always = self._always, False
+        before = self._always
+        self._always = False
         self._block(body, known.within(binder))
         self._always = before
         return known
@@ -345,7 +348,8 @@ class LoopOrderAnalysis:
         steps: tuple[bool, ...],
     ) -> None:
         """A value is stored: a new one, or the old one with something more."""
-        stored, bounded = value, False
+        stored = value
+        bounded = False
         while isinstance(stored, Apply) and stored.op is Op.COERCE:
             bounded = bounded or stored.type not in (ANY_INT, INT)
             stored = stored.args[0]

@@ -117,7 +117,8 @@ class KnownFacts:
     def bound(self, name: str, value: Expr) -> KnownFacts:
         """Record the value of a local."""
         plain = self.plain(value)
-        known, read = self.without([name]), reads(plain)
+        known = self.without([name])
+        read = reads(plain)
         if name in read or sum(1 for _ in islice(parts_of(plain), _LARGE)) == _LARGE:
             return known
         return replace(known, values={**known.values, name: (plain, read)})
@@ -164,7 +165,8 @@ class KnownFacts:
 
     def at_most(self, smaller: Expr, larger: Expr, gap: int = 0, steps: int = _STEPS) -> bool:
         """Try to prove `smaller + gap <= larger` for plain ints."""
-        (one, more), (two, less) = _offset(smaller), _offset(larger)
+        one, more = _offset(smaller)
+        two, less = _offset(larger)
         assert isinstance(one.type, IntType)
         assert isinstance(two.type, IntType)
         gap += more - less

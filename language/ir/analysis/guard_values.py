@@ -170,7 +170,8 @@ class _GuardScanner:
             case Apply(op=Op.EQ) if (value := self._equal(condition)) is not None:
                 return self._present(Apply(SetType(value.type, 1), Op.SET, (value,)))
             case Apply(op=Op.OR, args=tests) if defined(condition, self.known):
-                items, kind = [self._equal(test) for test in tests], self.parameter.type
+                items = [self._equal(test) for test in tests]
+                kind = self.parameter.type
                 if all(one is not None and is_subtype(one.type, kind) for one in items):
                     args = tuple(Apply(kind, Op.COERCE, (one,)) for one in items if one)
                     return Apply(SetType(kind, len(args)), Op.SET, args)
@@ -234,7 +235,8 @@ class _GuardScanner:
         return False
 
     def _guarded_range(self) -> Expr:
-        first, last = self.ends[False], _moved(self.ends[True], 1)
+        first = self.ends[False]
+        last = _moved(self.ends[True], 1)
         return _range(*(self._guarded(end, number(0)) for end in (first, last)))
 
     def _guarded_set(self, values: Expr) -> Expr:

@@ -45,7 +45,8 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
 
     All before that guard have a value. Where the collection has none, one of them is false.
     """
-    source, parameter = required_source(action, depth), action.parameters[depth]
+    source = required_source(action, depth)
+    parameter = action.parameters[depth]
     if source is None and is_open(parameter.type):
         found = candidates_of(action, depth)
         return None if found is None else found.values

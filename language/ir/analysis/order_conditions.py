@@ -60,7 +60,8 @@ def commute_condition(
     if isinstance(last, If):
         if last.orelse or not defined(last.condition, inner):
             return None
-        condition, body = conjuncts(last.condition), last.then
+        condition = conjuncts(last.condition)
+        body = last.then
         inner = inner.after(last.condition, True)
     tests = tuple(test for test in condition if not changed.read_by(test))
     held = tuple(test for test in condition if changed.read_by(test))

@@ -426,11 +426,13 @@ class _BodyParser:
         label = name = ""
         match parts:
             case [SexprAtom(text), *rest] if text.startswith("@"):
-                label, parts = unquoted(text[1:]), rest
+                label = unquoted(text[1:])
+                parts = rest
         if op in (Op.FIELD, Op.IS, Op.CHECK):
             if not parts:
                 raise error("a name is needed after this word", node)
-            name, parts = _name(parts[0]), parts[1:]
+            name = _name(parts[0])
+            parts = parts[1:]
         args = tuple(self.expr(part, scope) for part in parts)
         kinds = [arg.type for arg in args]
         kind = _known_type(node, declared, lambda: natural_type(op, kinds, name))

@@ -31,7 +31,8 @@ def settled(model: Model, *flaws: str, **options: object) -> CheckSettings:
 
 @pytest.mark.parametrize("name", MODELS)
 def test_every_flaw_is_looked_for_where_it_shows(name: str) -> None:
-    model, left = MODELS[name], set()
+    model = MODELS[name]
+    left = set()
     for flaw in model.flaws:
         found = settled(model, flaw)
         bounds = found.bounds

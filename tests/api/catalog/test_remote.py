@@ -36,7 +36,8 @@ def outside_the_checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
 
 def answers(*calls: tuple[str, tuple[Any, ...]]) -> list[tuple[Any, Exception | None]]:
     """The replies of the served `raft` adapter."""
-    asked, told = io.BytesIO(b"".join(map(pickle.dumps, calls))), io.BytesIO()
+    asked = io.BytesIO(b"".join(map(pickle.dumps, calls)))
+    told = io.BytesIO()
     serve("raft", "raft", asked, told)
     told.seek(0)
     return [pickle.load(told) for _ in calls]
@@ -69,7 +70,8 @@ def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
 
 
 def test_sessions_are_copied_there(tmp_path: Path) -> None:
-    model, parameters = registry.find("raft"), {"servers": 2, "values": 1, "max_log": 0}
+    model = registry.find("raft")
+    parameters = {"servers": 2, "values": 1, "max_log": 0}
     instance = build(model, {**parameters, "max_term": 1, "max_crashes": 0}, ())
     found = conform(instance, RemoteAdapter("raft", "raft", tmp_path), beyond=True)
     assert found.driven == found.edges > 20
@@ -99,7 +101,8 @@ def test_a_process_whose_adapter_hangs_is_ended(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
-    model, name = registry.find("two-phase-commit-system"), "two-phase-commit"
+    model = registry.find("two-phase-commit-system")
+    name = "two-phase-commit"
     instance = build(model, {"participants": 1, "max_crashes": 1}, ())
     here, there = (
         conform(instance, adapter, beyond=True, max_states=30)

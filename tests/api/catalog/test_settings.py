@@ -182,7 +182,8 @@ class Mine(Raft):
         return True
 """
     (tmp_path / "mine.py").write_text(text)
-    model, base = registry.find(str(tmp_path / "mine.py")), registry.find("raft")
+    model = registry.find(str(tmp_path / "mine.py"))
+    base = registry.find("raft")
     settled = settings.resolve_settings(model, instance="crash")
     assert settled.parameters == settings.resolve_settings(base, instance="crash").parameters
     assert {"mine", "CommittedOnMajority"} <= set(settled.properties or ())

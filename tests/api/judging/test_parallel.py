@@ -38,7 +38,8 @@ def judged(
 
 def test_instances_are_judged_against_their_manifest(tmp_path: Path) -> None:
     found = judged(cases(tmp_path), tmp_path, workers=2)
-    three, stolen = found["three"], found["stolen"]
+    three = found["three"]
+    stolen = found["stolen"]
     assert (three.ci_verdict, three.document["distinct_states"]) == (CiVerdict.EXPECTED, 4)
     assert (stolen.ci_verdict, stolen.document["verdict"]) == (CiVerdict.EXPECTED, "violated")
     assert stolen.traces["exclusive"].is_file()

@@ -463,7 +463,8 @@ def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     check, monkeypatch, stored, status
 ):
     """`--confirm none` saves what releases without traps did."""
-    body, saving = LATE.format(stored), ("--max-depth", 3, "--checkpoint", "saved")
+    body = LATE.format(stored)
+    saving = ("--max-depth", 3, "--checkpoint", "saved")
     assert check(body, "--confirm", "none", *saving).status == 3
     monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
     ran = check(body, "--confirm", 60, "--resume", "saved")
@@ -474,9 +475,11 @@ def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
 
 @pytest.mark.parametrize("stored", ["self.a", "self.a; require(self.b)"])
 def test_a_watched_search_is_resumed_without_a_second_opinion(check, stored):
-    body, vouching = LATE.format(stored), ("--confirm", "none", "--json", "-")
+    body = LATE.format(stored)
+    vouching = ("--confirm", "none", "--json", "-")
     assert check(body, *BRIEFLY, "--max-depth", 3, "--checkpoint", "saved").status == 3
-    resumed, fresh = check(body, *vouching, "--resume", "saved"), check(body, *vouching)
+    resumed = check(body, *vouching, "--resume", "saved")
+    fresh = check(body, *vouching)
     assert resumed.status == 0, resumed
     assert all(resumed.json[key] == fresh.json[key] for key in ("distinct_states", "doubts"))
 

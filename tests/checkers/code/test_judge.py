@@ -71,7 +71,8 @@ def step(action, *arguments):
 
 def drawn(chance):
     """A history of calls that overlap at random. A crash interrupts those that are still open."""
-    history, waiting = History({"balance": 1, "cached": 0}), []
+    history = History({"balance": 1, "cached": 0})
+    waiting = []
     for _ in range(chance.randint(2, 7)):
         if waiting and chance.random() < 0.5:
             history.add(Answer(waiting.pop(chance.randrange(len(waiting))), chance.randrange(5)))
@@ -106,7 +107,8 @@ def explained_states(history):
 
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_it_agrees_with_a_brute_force_search(make):
-    judge, verdicts = Judge(observable(make(Account))), []
+    judge = Judge(observable(make(Account)))
+    verdicts = []
     for seed in range(by_depth(300, 5000)):
         history = drawn(Random(seed))
         right = set(explained_states(history))

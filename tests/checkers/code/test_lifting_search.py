@@ -50,7 +50,8 @@ class Graph:
 
 def twin(graph):
     """Return if a run follows, the furthest stage, and the last stage that a detour can leave."""
-    ways, layers = set(zip(graph.first)), []
+    ways = set(zip(graph.first))
+    layers = []
     for colour in graph.stages:
         entering = {way for way in ways if graph.colour[way[-1]] == colour}
         layers.append(graph.closure({way[-1] for way in entering}, [colour]))
@@ -67,7 +68,8 @@ def test_the_search_agrees_with_its_twin():
         graph = Graph(seed)
         follows, furthest, leaves = twin(graph)
         search = LiftingSearch(graph, graph.course, 1000)
-        exact, found = search.run(), LiftingSearch(graph, graph.course, 1000).run(detour=True)
+        exact = search.run()
+        found = LiftingSearch(graph, graph.course, 1000).run(detour=True)
         assert (bool(exact), search.cut) == (follows, False), seed
         assert found == exact if follows else search.furthest == furthest, seed
         seen[follows, bool(found)] += 1

@@ -70,10 +70,12 @@ class Desk(Spec):
 
 
 def test_plain_values_are_followed_while_their_room_grows():
-    book, desk = instantiate(Book, {"writers": 2}), instantiate(Desk, {"clerks": 2})
+    book = instantiate(Book, {"writers": 2})
+    desk = instantiate(Desk, {"clerks": 2})
 
     def written():
-        states, labels = list(book.reference().initial_states()), []
+        states = list(book.reference().initial_states())
+        labels = []
         for turn in range(9):
             step = book.reference().successors(states[-1])[turn % 2]
             states.append(step.target)

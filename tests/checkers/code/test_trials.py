@@ -231,7 +231,8 @@ def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTa
 def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    box, released = importlib.import_module("ballot_box"), threading.Event()
+    box = importlib.import_module("ballot_box")
+    released = threading.Event()
     del box.Box.fork
     box.StepRefused = lambda reason: released.wait() and ValueError(reason)
     monkeypatch.setattr("quorate.checkers.code.mutation.checks.STEP", 0.1)

@@ -13,7 +13,8 @@ class Counter(Spec):
 
 
 def test_the_work_for_a_run_is_linear_in_its_length(monkeypatch) -> None:
-    copied, initialize = [], ReferenceRun.__init__
+    copied = []
+    initialize = ReferenceRun.__init__
 
     def counted(run, states, *labels):
         copied.append(len(states))

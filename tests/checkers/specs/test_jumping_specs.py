@@ -39,7 +39,8 @@ def test_every_step_is_pythons(seed: int) -> None:
         raise
     assert not verify(made.ir)
     assert parse_ir(print_ir(made.ir)) == made.ir
-    reference, evaluator = made.reference(), made.evaluator()
+    reference = made.reference()
+    evaluator = made.evaluator()
     found = reference_search(reference)
     for state in found.states:
         assert steps(evaluator, state) == steps(reference, state)

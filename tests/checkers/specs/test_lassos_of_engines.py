@@ -183,7 +183,8 @@ def test_induction_leaves_the_claims_out() -> None:
 
 def shortest_lassos(runs: Runs, confirmed: TraceConfirmer) -> dict[str, int]:
     """Judge every lasso of up to LENGTH states against the claims that the twin calls violated."""
-    ir, universe = runs.instance.ir, runs.instance.universe
+    ir = runs.instance.ir
+    universe = runs.instance.universe
     wrong = {name for name, answer in runs.answers().items() if answer is Answer.VIOLATED}
     found: dict[str, int] = {}
     paths = [(at, ReferenceRun((runs.states[at],))) for at in runs.initial]

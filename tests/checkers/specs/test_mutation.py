@@ -143,7 +143,8 @@ def test_a_place_is_told_in_words_that_stay_true_when_lines_move() -> None:
 @pytest.mark.parametrize("voters", [2, 3, 4])
 def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
     instance = instantiate(Ballot, {"voters": voters})
-    ground, graph = ReachableStates.of(instance), edges(instance)
+    ground = ReachableStates.of(instance)
+    graph = edges(instance)
     answers = set()
     for mistake in mutations(instance.ir):
         wrong = mistake.made_in(instance.ir)
@@ -155,7 +156,8 @@ def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
 
 
 def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
-    sizes, expand = [], StateExpander.__call__
+    sizes = []
+    expand = StateExpander.__call__
 
     def counting(*arguments):
         steps, counts = expand(*arguments)
@@ -189,7 +191,8 @@ def test_a_mutant_with_very_many_steps_is_counted_first(monkeypatch) -> None:
 def edges(instance: Instance) -> set[Any]:
     """Every step between reachable states, by the evaluator."""
     semantics = instance.evaluator()
-    found, todo = set(), list(semantics.initial_states())
+    found = set()
+    todo = list(semantics.initial_states())
     while todo:
         state = todo.pop()
         assert not isinstance(state, Trap)

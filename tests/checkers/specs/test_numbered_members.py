@@ -59,7 +59,8 @@ class Code:
 
 
 def test_a_member_of_an_int_enum_is_stored_by_its_name() -> None:
-    fan, code = instantiate(Fan, {"speed": Speed.FAST}), Code()
+    fan = instantiate(Fan, {"speed": Speed.FAST})
+    code = Code()
     (violation,) = explore(fan).violations
     assert violation.trace is not None
     assert violation.trace.meta.parameters == {"speed": "FAST"}

@@ -276,7 +276,8 @@ def test_a_counterexample_is_drawn_as_check_draws_it(quorate: Quorate) -> None:
 
 
 def test_a_doubt_names_the_command_of_an_option_that_ci_lacks(quorate: Quorate) -> None:
-    kinds, options = list(OmissionKind), re.findall(r"--[a-z-]+", quorate("ci", "--help").out)
+    kinds = list(OmissionKind)
+    options = re.findall(r"--[a-z-]+", quorate("ci", "--help").out)
     of_specs_and_code = kinds[: kinds.index(OmissionKind.LARGER_SPEC_FAILS) + 1]
     for remedy in (one.remedy for one in of_specs_and_code if one.is_doubt):
         assert "`quorate " in remedy or {*re.findall(r"--[a-z-]+", remedy)} <= {*options}, remedy

@@ -23,7 +23,8 @@ def save(name: str, written: object, read: object, process: object = 1) -> str:
 
 
 def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) -> None:
-    good, bad = save("good", 1, 1), save("bad", 1, None)
+    good = save("good", 1, 1)
+    bad = save("bad", 1, None)
     assert quorate("histories", good, "--model", "register").status == 0
     assert quorate("histories", bad, "--model", "register", "--sequential").status == 0
     ran = quorate("histories", good, bad, "--model", "register")
@@ -39,7 +40,8 @@ def test_the_files_of_one_run(quorate: Quorate) -> None:
     Path("a").write_text("who,op,value,start,end\nann,write,1,1,2\n")
     Path("b").write_text("who,op,value,start,end\nbob,read,,3,4\n")
     words = "histories", "a", "b", "--model", "register", "--field", "process=who"
-    alone, together = quorate(*words), quorate(*words, "--one-run")
+    alone = quorate(*words)
+    together = quorate(*words, "--one-run")
     assert (alone.status, together.status) == (0, 1)
     assert "add --one-run" in alone.out
     assert "read as CSV: process from who, f from op, value, call from start" in together.out
@@ -68,7 +70,8 @@ def test_a_guessed_order_is_a_doubt_even_beside_a_violation(quorate: Quorate) ->
     timed = [json.dumps(one | {"time": at}) + "\n" for at, one in enumerate(events)]
     Path("h").write_text("".join([*timed[-2:], *timed[:-2]]))
     words = "histories", "h", "--model", "register", "--json", "-"
-    guessed, chosen = quorate(*words), quorate(*words, "--order", "time")
+    guessed = quorate(*words)
+    chosen = quorate(*words, "--order", "time")
     assert (guessed.status, [one["kind"] for one in guessed.json["doubts"]]) == (
         1,
         ["guessed_order"],

@@ -36,7 +36,8 @@ def test_a_spec_of_ones_own(quorate: Quorate, lock: str, tmp_path: Path) -> None
 
 
 def test_a_pipe_gets_all_of_a_large_model(quorate: Quorate) -> None:
-    out, model = quorate("list", "raft").out, registry.manifest_of("raft")
+    out = quorate("list", "raft").out
+    model = registry.manifest_of("raft")
     assert [one.name for one in model.instances if f"  {one.name}  " not in out] == []
 
 

@@ -32,7 +32,8 @@ def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
     reference = instance.reference()
     (state,) = reference.initial_states()
     assert not isinstance(state, Trap)
-    states, labels = [state], []
+    states = [state]
+    labels = []
     for index in (0, 1):
         takes = [t for t in reference.successors(states[-1]) if t.label.action == "take"]
         step = takes[0] if index == 0 else takes[-1]

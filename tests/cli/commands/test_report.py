@@ -79,7 +79,8 @@ def git(*words: str) -> str:
 
 
 def test_since_shows_what_a_change_did_and_leaves_the_tree_alone(quorate: Quorate) -> None:
-    here, manifest = Path(), MANIFEST.partition('[[instances]]\nname = "stolen"')[0]
+    here = Path()
+    manifest = MANIFEST.partition('[[instances]]\nname = "stolen"')[0]
     write(here, "pyproject.toml", '[tool.quorate]\nmanifests = ["specs"]')
     write(here, "specs/lock.py", LOCK)
     write(here, "specs/manifest.toml", manifest)

@@ -125,7 +125,8 @@ def test_a_link_to_nowhere_is_not_followed(quorate):
 @pytest.mark.parametrize("error", [OSError(errno.EROFS, "read-only"), KeyboardInterrupt()])
 def test_a_failure_at_the_last_file_takes_back_the_others(quorate, monkeypatch, error):
     Path("pyproject.toml").write_text("# mine\n")
-    before, real = contents(), project._write
+    before = contents()
+    real = project._write
 
     def failing(file, *others):
         if file.name == ".gitignore":

@@ -100,7 +100,8 @@ def test_a_terminal_gets_text(tmp_path: Path, words: tuple[str, ...]) -> None:
 @pytest.mark.parametrize("words", [("check", "a", "b{}"), ("list", "--a{}"), ("a{}",)])
 def test_a_wrong_command_is_told_as_text(words: tuple[str, ...], capsys) -> None:
     given = [word.format("\x1b[2J\u202e") for word in words]
-    status, said = run_program(*given), capsys.readouterr().err
+    status = run_program(*given)
+    said = capsys.readouterr().err
     assert (status, "[2J" in said) == (2, True)
     assert not re.search("[\x1b\u202e]", said)
 

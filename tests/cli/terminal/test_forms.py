@@ -21,7 +21,8 @@ from quorate.tests.cli.goldens import GOLDEN, assert_golden
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.docs.test_pages import write
 
-WIDTH, HEIGHT = 80, 24
+WIDTH = 80
+HEIGHT = 24
 LISTED = ("chord", "consensus", "multi-paxos", "paxos", "sharding")
 ELSEWHERE = {"bisect", "resolve", "stress"}
 """Their tests have the packages, databases and processes that they need."""
@@ -45,7 +46,8 @@ def test_a_form_of_output(name, quorate, monkeypatch, request):
     monkeypatch.setattr(listing, "registered", lambda: (project_of(Path()).manifests | some, []))
     for file, text in FILES.items():
         specs.write(Path(), file, text)
-    told, script = [], (GOLDEN / f"{name}.txt").read_text(encoding="utf-8")
+    told = []
+    script = (GOLDEN / f"{name}.txt").read_text(encoding="utf-8")
     for line in re.findall(r"^(?:\$ quorate |edit \S+: ).*", script, re.MULTILINE):
         told.append(f"{line}\n")
         if line.startswith("edit"):

@@ -144,7 +144,8 @@ def test_symmetry_that_is_not_used_is_said_once_and_early(
 
 
 def test_a_warning_is_not_written_behind_the_figures(monkeypatch: pytest.MonkeyPatch) -> None:
-    screen, log = io.StringIO(), logging.getLogger("quorate")
+    screen = io.StringIO()
+    log = logging.getLogger("quorate")
     monkeypatch.setattr(screen, "isatty", lambda: True)
     monkeypatch.setattr(sys, "stderr", screen)
     monkeypatch.setattr(log, "handlers", [logging.StreamHandler(screen)])

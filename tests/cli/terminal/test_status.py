@@ -134,7 +134,8 @@ def test_light_commands_import_nothing_heavy() -> None:
 
 def test_the_program_reports_usage_errors_without_a_traceback(capsys) -> None:
     for words in (["chek"], ["check"], ["check", "x", "--workers", "0"], ["check", "--sett", "a"]):
-        status, said = run_program(*words), capsys.readouterr()
+        status = run_program(*words)
+        said = capsys.readouterr()
         assert (status, said.out) == (2, "")
         assert "Error: " in said.err
         assert "Traceback" not in said.err

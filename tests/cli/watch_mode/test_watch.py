@@ -18,7 +18,8 @@ from quorate.cli.watch_mode.files import _FileAccessRecorder, changed_files, fil
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.depth import when_deep
 
-WAITING, AGAIN = "Waiting for a file", "running again"
+WAITING = "Waiting for a file"
+AGAIN = "running again"
 NOISY = """
 import pathlib, subprocess, helper
 subprocess.run("echo more >> log.txt", shell=True)
@@ -128,7 +129,8 @@ def test_an_input_that_is_saved_during_the_run_starts_another(quorate):
 
 def test_a_module_is_followed_whose_bytecode_lies_elsewhere(monkeypatch, tmp_path):
     monkeypatch.setattr(sys, "pycache_prefix", str(tmp_path / "bytecode"))
-    source, uses = str(tmp_path / "helper.py"), []
+    source = str(tmp_path / "helper.py")
+    uses = []
     _FileAccessRecorder(uses.append, ()).hear("open", (cache_from_source(source), "r", os.O_RDONLY))
     assert [one.path for one in uses] == [source]
 

@@ -169,7 +169,8 @@ class Expressions:
     def _last(self, kind: Type, scope: Scope) -> Expr:
         """The last value of a type that has no literals: found by a loop over its domain."""
         option = OptionType(kind)
-        found, each = scope.fresh("found"), scope.fresh("each")
+        found = scope.fresh("found")
+        each = scope.fresh("each")
         domain = Apply(SetType(kind), Op.DOMAIN)
         step = Bind(found, option, coerced(Local(kind, each), option))
         loop = For(Binder(each, kind, domain), (step,))

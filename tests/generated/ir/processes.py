@@ -125,8 +125,10 @@ class _Writer:
         return re.sub("#", lambda _: str(self.chance.randrange(3)), text)
 
     def step(self, process: int, at: int) -> list[str]:
-        pc, roll = self.own("pc", process), self.chance.random()
-        test, effect = self.filled(2, process), self.filled(3, process)
+        pc = self.own("pc", process)
+        roll = self.chance.random()
+        test = self.filled(2, process)
+        effect = self.filled(3, process)
         body = [effect]
         if roll < 0.15:
             body = [f"require({test})", effect]

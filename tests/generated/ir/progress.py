@@ -146,7 +146,8 @@ class _Writer:
         for target in range(1, self.size):
             self.random.choice(tables)[target - 1] = target
         if self.chance(0.7):  # a way out, which a strongly fair run takes or stays away from
-            last, door = self.size - 1, self.random.randrange(self.size - 1)
+            last = self.size - 1
+            door = self.random.randrange(self.size - 1)
             tables = [[*(to % last for to in table[:last]), last] for table in tables]
             tables.append([last if at == door else at for at in range(self.size)])
         if self.acyclic:
@@ -162,7 +163,8 @@ class _Writer:
         """Nodes that go round, often through a lock, while other steps disturb them."""
         locked = self.chance(0.5)
         for phase in range(self.random.choice([2, 3, 3, 3])):
-            guards, effects = [f"self.at[n] == {phase}"], [f"self.at[n] = {(phase + 1) % 3}"]
+            guards = [f"self.at[n] == {phase}"]
+            effects = [f"self.at[n] = {(phase + 1) % 3}"]
             if locked and phase:
                 guards += ["self.owner is None"] if phase == 1 else []
                 effects += ["self.owner = n" if phase == 1 else "self.owner = None"]
@@ -175,7 +177,8 @@ class _Writer:
         """Messages of a type with too many values to list."""
         sent = ["self.mail.add(Note(n, self.at[n]))"]
         self.step(("n",), ["len(self.mail) < 2", "self.at[n] != 2"], sent)
-        there, taken = ["note in self.mail"], ["self.mail.remove(note)"]
+        there = ["note in self.mail"]
+        taken = ["self.mail.remove(note)"]
         self.step(("note",), there, [*taken, "self.at[note.to] = (note.number + 1) % 3"])
         self.step(("note",), [*there, self.test()], taken, 0.8)
         self.disturb(1)
@@ -195,7 +198,8 @@ class _Writer:
             group = [one for one in self.steps if one is step or self.chance(0.1)]
             words = [repr(one.name) for one in group]
             if self.chance(0.2):
-                group, words = [one for one in self.steps if one.kind == step.kind], [step.kind]
+                group = [one for one in self.steps if one.kind == step.kind]
+                words = [step.kind]
             shared = [p for p in step.parameters if all(p in one.parameters for one in group)]
             if self.nameless:
                 words += ['per="b"'] if "b" in shared else []

@@ -165,7 +165,8 @@ class _Selections:
             return (
                 known if not self._risky else self._pick(known, f"(le {some} {self._int(scope)})")
             )
-        low, high = value, self._int(scope)
+        low = value
+        high = self._int(scope)
         return self._pick(f"(le {low} {high})", f"(lt {high} {low})", f"(eq {low} {high})")
 
     def _plain(self, scope: dict[str, str]) -> str:

@@ -127,7 +127,9 @@ def test_all_that_is_on_its_way_to_somebody_can_be_lost(network: Network) -> Non
 
 
 def test_networks_are_the_variables_of_their_namesakes() -> None:
-    unordered, counting, fifo = UnorderedNetwork(), CountingNetwork(), FifoNetwork()
+    unordered = UnorderedNetwork()
+    counting = CountingNetwork()
+    fifo = FifoNetwork()
     for network in (unordered, counting, fifo):
         network.send(envelope("x"))
     names = ("site1", "site2")

@@ -47,7 +47,8 @@ adapter = sessions.InProcess(Session)
 @pytest.mark.parametrize("name", ["raft", "multi-paxos", "sharded-store"])
 def test_correct_cores_show_their_clients_a_linearizable_history(name: str) -> None:
     model, settings = select_layer(find(name), None, None)
-    instance, answers = build(model, settings.parameters, ()), 0
+    instance = build(model, settings.parameters, ())
+    answers = 0
     for seed in range(by_depth(2, 40)):
         clients = simulate(instance, model.adapter(name), seed=seed, events=500).clients
         assert clients is not None
@@ -65,7 +66,8 @@ def test_a_command_that_is_applied_twice_is_seen_by_clients_alone(quorate: Quora
 
 
 def test_a_site_that_loses_its_disk_without_a_crash_counts_from_the_start() -> None:
-    clients, site = PaxosClientHistory(), NodeUnderTest("a", object())
+    clients = PaxosClientHistory()
+    site = NodeUnderTest("a", object())
     first, second = (multi_paxos.Command(name, 1, "add") for name in "xy")
     log = multi_paxos.Execute(1, first), multi_paxos.Execute(2, second)
     clients.see(site, multi_paxos.Submit(first), log[:1])
@@ -75,11 +77,9 @@ def test_a_site_that_loses_its_disk_without_a_crash_counts_from_the_start() -> N
 
 
 def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
-    clients, old, new = (
-        RaftClientHistory(),
-        NodeUnderTest("old", object()),
-        NodeUnderTest("new", object()),
-    )
+    clients = RaftClientHistory()
+    old = NodeUnderTest("old", object())
+    new = NodeUnderTest("new", object())
     clients.see(old, raft.ReadRequest(1), ())
     clients.answer(clients.call("add-and-get", 1), clients.execute(new, 1))
     clients.see(old, raft.ReadRequest(1), (raft.ReadReady(1),))

@@ -60,7 +60,8 @@ class Cards(Spec):
 
 class Stamper:
     def __init__(self):
-        self.stamps, self.shown = set(), {"card": None}
+        self.stamps = set()
+        self.shown = {"card": None}
 
     def handle(self, event):
         self.stamps.add("node1")

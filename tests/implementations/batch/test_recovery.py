@@ -52,7 +52,8 @@ from quorate.runtime.contract import (
 from quorate.tests.depth import by_depth
 
 TASK = Task(0, 0)
-FIRST, BACKUP = Attempt(TASK, "a", 0, 0), Attempt(TASK, "b", 0, 1)
+FIRST = Attempt(TASK, "a", 0, 0)
+BACKUP = Attempt(TASK, "b", 0, 1)
 RUN = Order(1, Run(FIRST, frozenset(), True))
 ONE_TASK = StageGraph((JobStage(1),))
 
@@ -123,7 +124,8 @@ def test_an_old_report_does_not_end_a_new_attempt_of_the_same_name():
 
 
 def test_a_failed_fetch_counts_once_its_source_is_fenced():
-    core, failure = running(), FetchFailed(FIRST, "b")
+    core = running()
+    failure = FetchFailed(FIRST, "b")
     assert report(core, 1, failure) == [Fence("b")]
     assert core.handle(Lost("c")) == [Persist(Lost("c"))]
     assert Persist(failure) in core.handle(Lost("b"))
@@ -145,7 +147,8 @@ def test_a_flawed_executor_writes_in_two_steps():
 
 
 def test_the_adapter_keeps_workers_dead_and_blames_the_one_that_a_step_names():
-    session, dead = adapter.start({"workers": 3}, ()), ("worker1", "worker2")
+    session = adapter.start({"workers": 3}, ())
+    dead = ("worker1", "worker2")
     for name in dead:
         session.crash(name)
         with pytest.raises(StepRefused):
@@ -159,7 +162,8 @@ def test_the_adapter_keeps_workers_dead_and_blames_the_one_that_a_step_names():
 
 
 def test_an_executor_carries_out_each_order_once():
-    core, commit = BatchExecutor(), Received(MASTER, Order(2, Commit(FIRST)))
+    core = BatchExecutor()
+    commit = Received(MASTER, Order(2, Commit(FIRST)))
     assert [core.handle(Received(MASTER, RUN)) for _ in range(2)] == [[RUN.body], []]
     assert core.handle(Received(MASTER, Ping())) == [Send(MASTER, Alive())]
     assert core.handle(Finished(FIRST)) == core.handle(Received(MASTER, RUN))

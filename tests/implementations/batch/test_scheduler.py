@@ -70,8 +70,13 @@ def random_lineage(rng):
 def run_at_random(seed, flaws=()):
     rng = random.Random(seed)
     lineage = random_lineage(rng)
-    master, live = BatchMaster(lineage, flaws), list("abcdef")
-    orders, events, shared, read, final = [], [], set(), {}, {}
+    master = BatchMaster(lineage, flaws)
+    live = list("abcdef")
+    orders = []
+    events = []
+    shared = set()
+    read = {}
+    final = {}
     for _ in range(5000):
         if assign := master.suggest(rng.choice(live)):
             orders += master.handle(assign)
@@ -80,9 +85,11 @@ def run_at_random(seed, flaws=()):
         if events and rng.random() < 0.5:
             orders += master.handle(events.pop(rng.randrange(len(events))))
         elif orders and (send := orders.pop(rng.randrange(len(orders)))).to in live:
-            order, attempt = send.message, send.message.attempt
+            order = send.message
+            attempt = send.message.attempt
             if isinstance(order, Commit):
-                final[attempt.task], answer = attempt, Committed(attempt)
+                final[attempt.task] = attempt
+                answer = Committed(attempt)
             elif dead := {one.worker for one in order.inputs - shared} - set(live):
                 answer = FetchFailed(attempt, min(dead))
             else:
@@ -129,7 +136,8 @@ def test_impossible_lineages(stages):
 
 
 def test_impossible_events_change_nothing():
-    master, attempt = BatchMaster(StageGraph((JobStage(1),))), Attempt(Task(0, 0), "a", 0, 0)
+    master = BatchMaster(StageGraph((JobStage(1),)))
+    attempt = Attempt(Task(0, 0), "a", 0, 0)
     master.handle(Assign(attempt.task, "a"))
     before = copy.deepcopy(vars(master))
     for event in (

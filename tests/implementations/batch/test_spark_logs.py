@@ -94,7 +94,8 @@ def judged(lines):
     return found.limit or (found.stuck and found.stuck.name)
 
 
-MAP, REDUCE = stage(0, 2), stage(1, 1, 0)
+MAP = stage(0, 2)
+REDUCE = stage(1, 1, 0)
 MAPPED = job(0, MAP, REDUCE) + submit(MAP) + ran(0, 0, "driver") + ran(0, 1, "1")
 FIRST = MAPPED + submit(REDUCE) + ran(1, 0) + done(0)
 AGAIN = job(1, stage(2, 2, rdd=0), stage(3, 1, 2, rdd=1))
@@ -105,7 +106,8 @@ RETRY = submit(stage(1, 1, 0, attempt=1)) + ran(1, 0, attempt=1) + done(0)
 REMAP = submit(stage(0, 1, attempt=1)) + ran(0, 1, "1", attempt=1, index=0)
 ONE = job(0, stage(0, 1)) + submit(stage(0, 1)) + start(0, 0)
 SERVICE = [event("EnvironmentUpdate", Spark_Properties={"spark.shuffle.service.enabled": "true"})]
-CACHES, CACHED = stage(1, 1, 0, cached=9), stage(3, 1, 2, rdd=1, cached=9)
+CACHES = stage(1, 1, 0, cached=9)
+CACHED = stage(3, 1, 2, rdd=1, cached=9)
 EARLY = {"Launch Time": 40}
 
 SCENARIOS = {  # a healthy log, a doctored one, and the event that gives it away
@@ -246,7 +248,9 @@ def test_what_is_not_modelled_is_refused_by_name(lines, said):
 
 def numbered(lines):
     """The log with the Task IDs that Spark gives its attempts in the order of their starts."""
-    lines, running, ids = json.loads(json.dumps(lines)), {}, count()
+    lines = json.loads(json.dumps(lines))
+    running = {}
+    ids = count()
     for one in (one for one in lines if "Task Info" in one):
         info = one["Task Info"]
         key = one["Stage ID"], one["Stage Attempt ID"], info["Index"], info["Executor ID"]

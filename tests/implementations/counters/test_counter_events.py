@@ -14,7 +14,8 @@ def test_a_grow_only_counter_does_not_fall_or_keep_empty_entries():
 
 
 def test_a_replica_writes_only_news_and_keeps_one_record():
-    core, log = gossip.CounterReplica("a", "ab", "first"), MemoryLog()
+    core = gossip.CounterReplica("a", "ab", "first")
+    log = MemoryLog()
     for amount in (5, -2, 4):
         gossip.CODEC.persist(core.handle(gossip.Add(amount)), log)
     assert core.handle(Received("b", core.counter)) == ()
@@ -29,7 +30,8 @@ def test_a_server_refuses_a_write_that_comes_too_late():
 
 
 def test_a_client_reports_a_result_once():
-    core, written = shared.CounterClient("a", "s"), shared.Written("a", 1, 5)
+    core = shared.CounterClient("a", "s")
+    written = shared.Written("a", 1, 5)
     core.handle(shared.Add(5))
     assert written in core.handle(Received("s", written))
     assert core.handle(Received("s", written)) == ()

@@ -53,21 +53,24 @@ def flipped(data, bit):
 
 
 def test_files_agree_with_a_disk_in_memory(path):
-    random, records = Random(1), [Clone(HANDLE, 1, TEXT)]
+    random = Random(1)
+    records = [Clone(HANDLE, 1, TEXT)]
     for version in range(2, 150):
         data = random.randbytes(random.randint(1, 20))
         write = Mutation(HANDLE, random.randrange(40), data)
         others = Clone(HANDLE, version, data[1:]), HasVersion(HANDLE, version), records[-1]
         records.append(random.choice((write, write, *others)))
         SmallBlocks(path.parent).store(records[-1])
-        files, (replicas, held) = SmallBlocks(path.parent), disk_after(records)
+        files = SmallBlocks(path.parent)
+        replicas, held = disk_after(records)
         assert (files.replicas(), files.read(HANDLE, 0, 99)) == (replicas, held[HANDLE])
         assert files.read(HANDLE, write.offset, 9) == held[HANDLE][write.offset :][:9]
     assert len(list(path.parent.iterdir())) == 1
 
 
 def test_every_flipped_bit_and_truncation_and_swapped_blocks_are_detected(path):
-    files, good = SmallBlocks(path.parent), path.read_bytes()
+    files = SmallBlocks(path.parent)
+    good = path.read_bytes()
     assert not files.scrub()
     flips = [flipped(good, bit) for bit in range(8 * len(good))]
     swapped = good[:16] + good[28:40] + good[16:28] + good[40:]
@@ -85,7 +88,9 @@ def test_a_write_does_not_hide_damage_in_its_block(path, offset):
 
 
 def test_a_torn_append_leaves_the_earlier_records(path, monkeypatch):
-    files, before, synced = SmallBlocks(path.parent), path.read_bytes(), []
+    files = SmallBlocks(path.parent)
+    before = path.read_bytes()
+    synced = []
     monkeypatch.setattr(os, "fsync", lambda _: synced.append(path.read_bytes()))
     files.store(Mutation(HANDLE, 20, TEXT))
     uncommitted, committed = synced
@@ -127,14 +132,16 @@ def test_a_scrub_reports_a_replica_until_it_is_set_aside(path):
 
 
 def test_new_parent_folders_are_synced(tmp_path, monkeypatch):
-    synced, folder = set(), tmp_path / "a" / "b" / "c"
+    synced = set()
+    folder = tmp_path / "a" / "b" / "c"
     monkeypatch.setattr(os, "fsync", lambda descriptor: synced.add(os.fstat(descriptor).st_ino))
     SmallBlocks(folder)
     assert synced == {one.stat().st_ino for one in (folder, *folder.parents[:3])}
 
 
 def test_each_change_is_synced(path, monkeypatch):
-    synced, folder = [], path.parent
+    synced = []
+    folder = path.parent
     monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.fstat(descriptor).st_ino))
     files = SmallBlocks(folder)
     assert synced == [folder.parent.stat().st_ino, folder.stat().st_ino]
@@ -157,13 +164,15 @@ class Cluster:
     """Cores on real disks, with a perfect network. All timers last one tick."""
 
     def __init__(self, folder):
-        self.options, self.received = OPTIONS, []
-        self.folder, self.now, self.results, self.timers = folder, 0, [], {}
+        self.options = OPTIONS
+        self.received = []
+        self.folder = folder
+        self.now = 0
+        self.results = []
+        self.timers = {}
         self.logs = {name: SqliteLog(folder / name) for name in ("master", "backup")}
-        self.cores, self.files = (
-            {"client": gfs.GfsClient(OPTIONS), "backup": gfs.GfsLogBackup()},
-            {},
-        )
+        self.cores = {"client": gfs.GfsClient(OPTIONS), "backup": gfs.GfsLogBackup()}
+        self.files = {}
         self.start("master", *"abcd")
 
     def start(self, *names):

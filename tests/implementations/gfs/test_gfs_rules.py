@@ -19,7 +19,8 @@ from quorate.runtime.contract import (
     TimedOut,
 )
 
-H, NEXT = gfs.handle_of("f", 0), gfs.handle_of("f", 1)
+H = gfs.handle_of("f", 0)
+NEXT = gfs.handle_of("f", 1)
 OPTIONS = gfs.GfsOptions(
     replicas=2, chunk_size=4, lease=5, drift=1, dead_after=9, extend_leases=True, collect_stale=True
 )
@@ -185,8 +186,10 @@ def test_a_client_is_told_of_a_primary_only_while_its_lease_lasts(master):
 
 
 def test_a_client_ignores_repeated_and_late_answers():
-    client, call = gfs.GfsClient(OPTIONS), gfs.Append("r", "f", b"full")
-    locate, located = m.Locate("r", "f", 0, True), m.Located("r", 0, H, 1, ("a",))
+    client = gfs.GfsClient(OPTIONS)
+    call = gfs.Append("r", "f", b"full")
+    locate = m.Locate("r", "f", 0, True)
+    located = m.Located("r", 0, H, 1, ("a",))
     assert client.handle(call) == [Send("master", locate), SetTimer("r")]
     with pytest.raises(LocalError, match="still open"):
         client.handle(call)

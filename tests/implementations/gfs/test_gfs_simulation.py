@@ -41,7 +41,10 @@ class Files(Deployment):
         return core, core.start()
 
     def start(self):
-        self.asked, self.done, self.expected, self.damaged = {}, [], {}, set()
+        self.asked = {}
+        self.done = []
+        self.expected = {}
+        self.damaged = set()
         for name in (self.names[0], *self.names[4:]):
             self.restart(name)
 
@@ -58,7 +61,8 @@ class Files(Deployment):
         return [filled(e, self.held(site.name)) if isinstance(e, SendData) else e for e in rest]
 
     def work(self):
-        site, request = self.sites[self.random.choice(self.names[2:])], str(len(self.asked))
+        site = self.sites[self.random.choice(self.names[2:])]
+        request = str(len(self.asked))
         if self.fault_free or not site.up:
             return
         if isinstance(site.core, gfs.Chunkserver):
@@ -71,7 +75,8 @@ class Files(Deployment):
             event = gfs.Append(request, self.random.choice("ab"), f"<{request}>".encode())
             if self.done and self.random.random() < 0.5:
                 *place, data = self.random.choice(self.done[-4:])
-                event, self.expected[request] = gfs.Read(request, *place, len(data)), data
+                event = gfs.Read(request, *place, len(data))
+                self.expected[request] = data
             self.asked[request] = event
             self.feed(site.name, event)
 

@@ -70,7 +70,8 @@ def test_there_is_no_coordinator_before_the_start():
 
 def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
     core = heartbeats.HeartbeatElector(bully.BullyElector("a", "ab"), patience=2)
-    beat, favourites = TimedOut(heartbeats.BEAT), ""
+    beat = TimedOut(heartbeats.BEAT)
+    favourites = ""
     for event in (Start(), beat, beat, Received("b", heartbeats.Heartbeat()), beat, beat, beat):
         core.handle(event)
         favourites += core.elector.favourite
@@ -79,7 +80,8 @@ def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
 
 def test_a_peer_that_is_watched_anew_gets_all_its_patience():
     core = heartbeats.HeartbeatElector(bully.BullyElector("b", "abc"), patience=2)
-    beat, coordinators = TimedOut(heartbeats.BEAT), []
+    beat = TimedOut(heartbeats.BEAT)
+    coordinators = []
     for event in (Start(), beat, beat, beat, beat, beat):
         core.handle(event)
         coordinators.append(core.elector.coordinator)

@@ -41,10 +41,8 @@ def test_walks_with_contention_and_drift(more):
 def test_a_simulated_cell_on_raft(flaw):
     instance, adapter = pair("chubby", "clients=3", flaw)
     claims = ("WriterIsHolder", "HolderHasSession", "GenerationsRise", "WritesInOrder")
-    judge, faults = (
-        InvariantMonitor(instance.ir, instance.universe, claims),
-        Faults(duplicate=0.1, slow=0.05),
-    )
+    judge = InvariantMonitor(instance.ir, instance.universe, claims)
+    faults = Faults(duplicate=0.1, slow=0.05)
     runs = (
         simulate(instance, adapter, seed=seed, events=4000, faults=faults, watch=judge, settle=True)
         for seed in range(8 if flaw else by_depth(1, 2))

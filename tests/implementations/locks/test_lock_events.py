@@ -98,7 +98,8 @@ def test_a_client_returns_a_grant_that_it_has_used_before(client):
 
 def test_only_the_current_grant_frees_a_lock():
     master = locks.LockMaster(OPTIONS)
-    acquire, release = messages.Acquire(1, "x"), messages.Release(1, "x", 1)
+    acquire = messages.Acquire(1, "x")
+    release = messages.Release(1, "x", 1)
     calls = messages.Open(0, 1), acquire, release, acquire, release
     assert after(master, *(Received("a", one) for one in calls)) == []
     assert master.handle(Received("b", messages.Release(1, "x", 2))) == []
@@ -123,7 +124,8 @@ def test_a_repeated_write_is_accepted_until_its_successor_is(client):
 
 
 def test_the_service_queues_a_client_once_and_repeats_a_lost_lease():
-    core, ask = service.LeaseServer(), Received("a", service.Ask())
+    core = service.LeaseServer()
+    ask = Received("a", service.Ask())
     assert core.resume() == []
     assert core.next_lease() is None
     assert after(core, ask, Received("b", service.Ask()), ask) == []

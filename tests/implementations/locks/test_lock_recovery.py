@@ -19,7 +19,8 @@ from quorate.runtime.contract import (
 )
 from quorate.runtime.storage import MemoryLog
 
-CELL, OPTIONS = ("r1", "r2", "r3"), locks.LockOptions(lease=1000, drift=100)
+CELL = ("r1", "r2", "r3")
+OPTIONS = locks.LockOptions(lease=1000, drift=100)
 
 
 class Cell:
@@ -58,8 +59,10 @@ class Cell:
 
 
 def test_locks_and_queues_outlast_the_master():
-    cell, call = Cell(), TimedOut(LockTimer.KEEP_ALIVE)
-    a, b = cell.cores["a"], cell.cores["b"]
+    cell = Cell()
+    call = TimedOut(LockTimer.KEEP_ALIVE)
+    a = cell.cores["a"]
+    b = cell.cores["b"]
     cell.cut = {frozenset(("r1", other)) for other in CELL}
     cell.restart("r2", "r3")
     cell.at(5000)
@@ -97,7 +100,8 @@ def test_an_impossible_event_changes_nothing(event):
 
 def test_a_grant_waits_for_its_commit_even_if_the_leader_is_confirmed():
     cell = Cell()
-    leader, follower = cell.cores["r1"], cell.cores["r2"]
+    leader = cell.cores["r1"]
+    follower = cell.cores["r2"]
     leader.handle(Received("b", messages.Acquire(2, "z")))  # its entries are lost
     (beat,) = (one for one in leader.raft.handle(raft.Heartbeat("r2")) if isinstance(one, Send))
     (reply,) = (
@@ -135,7 +139,8 @@ def test_a_restarted_file_server_keeps_writes_in_order(token, number, accepted):
 
 
 def test_a_file_servers_log_keeps_only_the_last_write_of_each_file():
-    log, server = MemoryLog(), locks.FileServer.open(NodeSetup("f", ("f",)))
+    log = MemoryLog()
+    server = locks.FileServer.open(NodeSetup("f", ("f",)))
     server.handle(Start())
     for lock, number in [("y", 1), *(("x", number) for number in (2, 3, 3, 4))]:
         write = files.Write(lock, 1, number, "data")
@@ -167,7 +172,8 @@ def test_each_of_two_overlapping_calls_is_answered():
 
 
 def test_a_replica_compacts_after_every_second_entry():
-    cell, lengths = Cell(), []
+    cell = Cell()
+    lengths = []
     for lock in "pqrs":
         cell.feed("a", locks.Lock(lock))
         lengths.append(len(cell.cores["r1"].raft.log))

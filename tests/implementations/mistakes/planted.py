@@ -8,7 +8,8 @@ from pathlib import Path
 
 PAGE = Path(__file__).parents[3] / "docs" / "implementations.md"
 EXAMPLE = Path(__file__).with_name("example.md")  # replaces the page's core and adapter
-CORE, ADAPTER = "mirror_core.py", "mirror_adapter.py"
+CORE = "mirror_core.py"
+ADAPTER = "mirror_adapter.py"
 
 
 @dataclass(frozen=True)

@@ -44,7 +44,8 @@ def sized(spec: Any, servers: int) -> Instance:
 
 def found_by(spec: Any, adapter: Any) -> str:
     """The first way that finds something wrong."""
-    small, large = sized(spec, 2), sized(spec, 3)
+    small = sized(spec, 2)
+    large = sized(spec, 3)
     driven = conform(small, adapter)
     if driven.agreement is not ConformanceVerdict.CONFORMS:
         return "conform"

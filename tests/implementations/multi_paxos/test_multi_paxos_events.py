@@ -39,7 +39,9 @@ from quorate.implementations.multi_paxos import (
 )
 from quorate.tests.implementations.multi_paxos.cluster import Cluster, command, sent
 
-A0, B1, C9 = Ballot(0, "a"), Ballot(1, "b"), Ballot(9, "c")
+A0 = Ballot(0, "a")
+B1 = Ballot(1, "b")
+C9 = Ballot(9, "c")
 BAD = Command("c", 0, "early")
 
 

@@ -32,8 +32,10 @@ from quorate.implementations.multi_paxos import (
 )
 from quorate.tests.implementations.multi_paxos.cluster import Cluster, Packet, command, sent
 
-B0, B1 = Ballot(0, "a"), Ballot(1, "c")
-V, W = command(1, "v"), command(1, "w")
+B0 = Ballot(0, "a")
+B1 = Ballot(1, "c")
+V = command(1, "v")
+W = command(1, "w")
 
 
 def asked(cluster: Cluster, name: str) -> dict[int, Value]:
@@ -165,7 +167,8 @@ class Duel:
     def exchange(self, leader: str, acceptors: str, *, keep: str = "") -> None:
         """The leader and these acceptors hear each other; what goes to or from `keep` waits."""
         flying = [*self.kept, *self.cluster.flying]
-        self.kept, self.cluster.flying = [], []
+        self.kept = []
+        self.cluster.flying = []
         heard = {leader, *acceptors.split()}
         while flying:
             sender, to, message = flying.pop(0)
@@ -199,7 +202,8 @@ def forgotten_promise(flaws: frozenset[MultiPaxosFlaw]) -> Duel:
     duel.exchange("q", "a1", keep="a2")
     cluster.start("a1", disk_lost=True)
     cluster.feed("p", TimedOut(PaxosTimer.HEARTBEAT))
-    late, duel.kept = duel.kept, []  # the prepare request to a2
+    late = duel.kept  # the prepare request to a2
+    duel.kept = []
     duel.exchange("p", "a1 a2 a3")
     cluster.submit("p", command(1))
     duel.exchange("p", "a1 a2 a3")  # slot 1 is chosen, and a1 hears of it

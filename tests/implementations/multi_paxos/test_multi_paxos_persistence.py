@@ -42,8 +42,10 @@ from quorate.runtime.storage import MemoryLog, SqliteLog, StorageLog
 from quorate.tests.runtime.storage.crashes import crashed, killed_after
 
 ABC = ("a", "b", "c")
-A0, C1 = Ballot(0, "a"), Ballot(1, "c")
-ONE, TWO = Command("ü", 1, "add"), Command("ü", 2, "add")
+A0 = Ballot(0, "a")
+C1 = Ballot(1, "c")
+ONE = Command("ü", 1, "add")
+TWO = Command("ü", 2, "add")
 
 
 def test_the_durable_form_stays_readable() -> None:

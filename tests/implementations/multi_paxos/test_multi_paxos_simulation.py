@@ -35,7 +35,9 @@ class MultiPaxos(Deployment):
 
     def start(self):
         self.to_do = {c: [core.Command(c, n, f"{c}{n}") for n in range(1, 5)] for c in "ab"}
-        self.voters, self.chosen, self.submitted = defaultdict(set), {}, set()
+        self.voters = defaultdict(set)
+        self.chosen = {}
+        self.submitted = set()
         self.order = {}
         for name in self.names:
             self.restart(name)

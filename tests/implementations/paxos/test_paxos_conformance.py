@@ -82,7 +82,8 @@ def test_with_repeated_promises_replicas_do_nothing_beyond_the_spec() -> None:
 
 def repeats_a_promise(found: Divergence) -> bool:
     assert found.label is not None
-    given, max_bal = dict(found.label.parameters), found.state[0]
+    given = dict(found.label.parameters)
+    max_bal = found.state[0]
     again = (
         found.label.action == "phase_1b" and max_bal[given["acceptor"]] == given["prepare"].ballot
     )
@@ -128,7 +129,8 @@ STUCK = [
 @pytest.mark.parametrize(("name", "action"), sample(STUCK, 1))
 def test_where_a_flaw_stops_all_progress_correct_code_goes_on(name: str, action: str) -> None:
     loaded = replay.load(CORPUS / f"{name}.itf.json")
-    trace, implementation = loaded.trace, "paxos"
+    trace = loaded.trace
+    implementation = "paxos"
     assert replay.run(loaded, implementation).outcome is Outcome.REPRODUCED
     result = replay.run(loaded, f"{implementation}{replay.CORRECT}")
     assert result.outcome is Outcome.NOT_REPRODUCED

@@ -34,7 +34,10 @@ from quorate.implementations.paxos import (
 
 X = "x"
 A = ("a1", "a2", "a3")
-B1, B2, B9, Q1 = Ballot(1, "p"), Ballot(2, "p"), Ballot(9, "p"), Ballot(1, "q")
+B1 = Ballot(1, "p")
+B2 = Ballot(2, "p")
+B9 = Ballot(9, "p")
+Q1 = Ballot(1, "q")
 Core = Proposer | Acceptor | Learner
 
 

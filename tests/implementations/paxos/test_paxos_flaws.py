@@ -35,7 +35,8 @@ from quorate.implementations.paxos import (
 
 X = "x"
 A = ("a1", "a2", "a3")
-V1, V2 = Vote(Ballot(1, "p"), "v"), Vote(Ballot(2, "p"), "w")
+V1 = Vote(Ballot(1, "p"), "v")
+V2 = Vote(Ballot(2, "p"), "w")
 B1, B2, B3 = (Ballot(number, "p") for number in (1, 2, 3))
 SHOWN: dict[PaxosFlaw, Callable[[PaxosOptions], object]] = {}
 
@@ -66,7 +67,8 @@ def acceptor(options: PaxosOptions, *messages: Prepare | Accept) -> tuple[Accept
 @shows(PaxosFlaw.FORGET_PROMISE, PaxosFlaw.FORGET_ACCEPTED, PaxosFlaw.DISK_LOSS)
 def restarted(options: PaxosOptions) -> AcceptorInstance:
     """An acceptor restarted after promising ballot 1, voting in it, and promising ballot 2."""
-    core, records = Acceptor("a1", ("l",), options), list[Record]()
+    core = Acceptor("a1", ("l",), options)
+    records = list[Record]()
     for message in (Prepare(X, B1), Accept(X, B1, "v"), Prepare(X, B2)):
         effects = core.handle(Received("p", message))
         records += [effect.record for effect in effects if isinstance(effect, Persist)]
@@ -204,7 +206,8 @@ EXPECTED: dict[PaxosFlaw, tuple[object, object]] = {
 @pytest.mark.parametrize("flaw", PaxosFlaw)
 def test_the_flawed_core_parts_from_the_correct_one(flaw: PaxosFlaw) -> None:
     story = SHOWN[flaw]
-    correct, flawed = story(PaxosOptions()), story(PaxosOptions(flaws=frozenset({flaw})))
+    correct = story(PaxosOptions())
+    flawed = story(PaxosOptions(flaws=frozenset({flaw})))
     assert correct != flawed
     if flaw in EXPECTED:
         assert (correct, flawed) == EXPECTED[flaw]

@@ -354,7 +354,8 @@ def test_each_acceptor_tells_all_learners() -> None:
 
 def test_a_distinguished_learner_informs_the_others() -> None:
     """Section 2.3: so that there are as many messages as acceptors and learners together."""
-    first, other = Learner("l1", A, inform=("l2", "p")), Learner("l2", A)
+    first = Learner("l1", A, inform=("l2", "p"))
+    other = Learner("l2", A)
     accepted(first, "a1", 1, "v")
     effects = accepted(first, "a2", 1, "v")
     assert effects == (Learned(X, "v"), Send("l2", Chosen(X, "v")), Send("p", Chosen(X, "v")))
@@ -393,7 +394,8 @@ def test_a_proposal_finds_out_what_the_acceptors_that_are_up_do_not_tell() -> No
     """
     cores = {name: Acceptor(name, ("l1",)) for name in A}
     accept(cores["a2"], 1, "v")
-    learner, proposer = Learner("l1", A), Proposer("p", A)
+    learner = Learner("l1", A)
+    proposer = Proposer("p", A)
     for name in ("a2", "a3"):
         for message in sent(cores[name].handle(Received("l1", Inquiry(X)))):
             assert not [
@@ -440,7 +442,8 @@ def test_two_proposers_can_keep_each_other_from_progress() -> None:
     proposers = {name: Proposer(name, A) for name in ("p", "q")}
 
     def prepared(name: str, effects: tuple[Effect, ...]) -> list[Message]:
-        proposer, requests = proposers[name], []
+        proposer = proposers[name]
+        requests = []
         for effect in effects:
             if isinstance(effect, Send):
                 for answer in sent(cores[effect.to].handle(Received(name, effect.message))):

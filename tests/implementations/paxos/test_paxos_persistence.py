@@ -30,7 +30,8 @@ from quorate.implementations.paxos import (
 from quorate.runtime.storage import MemoryLog, SqliteLog
 from quorate.tests.runtime.storage.crashes import crashed, killed_after
 
-B1, B2 = Ballot(1, "p"), Ballot(2, "q")
+B1 = Ballot(1, "p")
+B2 = Ballot(2, "q")
 
 
 def test_the_durable_form_stays_readable() -> None:
@@ -113,7 +114,8 @@ def test_an_acceptor_crashes_at_each_write(
 
 @pytest.mark.parametrize("forced", [True, False])
 def test_a_proposer_crashes_at_its_write(forced: bool) -> None:
-    log, core = MemoryLog(), Proposer("p", ("a1", "a2"))
+    log = MemoryLog()
+    core = Proposer("p", ("a1", "a2"))
     persist(core.handle(Propose("x", "v")), log)
     effects = core.handle(Propose("x", "v"))
     assert isinstance(effects[0], Persist)

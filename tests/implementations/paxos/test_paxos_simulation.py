@@ -34,7 +34,9 @@ class Paxos(Deployment):
         return core.Learner(name, acceptors, self.options, inform=inform, ask=ask), ()
 
     def start(self):
-        self.voters, self.proposed, self.chosen = defaultdict(set), set(), {}
+        self.voters = defaultdict(set)
+        self.proposed = set()
+        self.chosen = {}
 
     def work(self):
         """Idle proposers propose. In the calm the second gives way (2.4), and learners ask."""

@@ -28,7 +28,8 @@ class RecordedRaft(raft.RaftCore):
         heard = None
         if isinstance(event, raft.Received):
             message, stamp = event.message
-            event, heard = replace(event, message=message), dict(stamp)
+            event = replace(event, message=message)
+            heard = dict(stamp)
         effects = super().handle(event)
         self.recorder.handled(self, event, effects, heard)
         stamp = tuple(self.recorder.clock.items())
@@ -76,7 +77,8 @@ class Logging(Deployment):
 
 def event_log(seed: int, length: int, *flaws: raft.RaftFlaw) -> list[str]:
     """The first lines of a run's log. As in the spec, servers crash between steps only."""
-    options, lines = raft.RaftOptions(flaws=frozenset(flaws)), Lines()
+    options = raft.RaftOptions(flaws=frozenset(flaws))
+    lines = Lines()
     faults = replace(FAULTS, crash=0.7, within=0)
     Logging.run(seed, 3, faults, options=options, lines=lines, recorders={}, events=length)
     return lines[:length]

@@ -28,7 +28,8 @@ class Service(Deployment):
 
     def recover(self, name: str, log: Any) -> tuple[raft.RaftCore, tuple[raft.Effect, ...]]:
         first = self.names[self.spare :]
-        voters, records = first if name in first else (), raft.RaftJournal(log).load()
+        voters = first if name in first else ()
+        records = raft.RaftJournal(log).load()
         return raft.RaftCore.recover(
             name, voters, records, self.options, now=self.clocks.shows(name)
         )
@@ -53,7 +54,8 @@ class Service(Deployment):
         return [site for site in self.running() if site.core.role is raft.RaftRole.LEADER]
 
     def work(self) -> None:
-        self.reader, pick = None, self.random.choice
+        self.reader = None
+        pick = self.random.choice
         site = self.sites[pick(self.names)]
         if self.hasty and not self.fault_free and site.timers and self.random.random() < 0.4:
             self.run_out(site.name, pick(sorted(site.timers, key=str)))
@@ -74,7 +76,8 @@ class Service(Deployment):
         return raft.ClientRequest(b"%d" % self.commands, "client", self.commands)
 
     def administer(self, leader: NodeUnderTest, other: NodeUnderTest) -> None:
-        roll, current = self.random.random(), leader.core.configuration
+        roll = self.random.random()
+        current = leader.core.configuration
         if roll < 0.05:
             self.feed(leader.name, raft.TransferLeadership(other.name))
         elif roll > 0.7 and other.up:

@@ -93,9 +93,11 @@ def test_with_pre_vote_only_timeouts_exceed_the_bounds() -> None:
 
 def explore(instance: Instance, adapter: Any) -> Iterator[tuple[Named, Any, list[Label]]]:
     """Compare along every edge. Yield each state, a session in it, and its enabled steps."""
-    semantics, names = instance.evaluator(), [one.name for one in instance.ir.variables]
+    semantics = instance.evaluator()
+    names = [one.name for one in instance.ir.variables]
     (initial,) = semantics.initial_states()
-    waiting, seen = [(initial, adapter.start(dict(instance.parameters), ()))], set()
+    waiting = [(initial, adapter.start(dict(instance.parameters), ()))]
+    seen = set()
     while waiting:
         state, session = waiting.pop()
         named = dict(zip(names, state, strict=True))
@@ -123,9 +125,13 @@ def test_the_heartbeat_timer_is_a_step_of_the_spec_for_each_peer(heartbeats, out
     fair = Fairness("fair", False, deliveries, None)
     ir = replace(instance.ir, fairness=(fair,), properties=(never,))
     spec = IREvaluator(ir, instance.universe)
-    states, labels, kind = [*spec.initial_states()], [], Kind.TIMEOUT
+    states = [*spec.initial_states()]
+    labels = []
+    kind = Kind.TIMEOUT
     while step := next((s for s in spec.successors(states[-1]) if s.label.kind is kind), None):
-        states, labels, kind = [*states, step.target], [*labels, step.label], Kind.DELIVER
+        states = [*states, step.target]
+        labels = [*labels, step.label]
+        kind = Kind.DELIVER
     meta = TraceMeta(
         "", parameters=stored(instance.parameters), property="never", property_kind="eventually"
     )
@@ -143,7 +149,8 @@ def test_the_core_refuses_every_step_that_the_spec_forbids() -> None:
     assert (len(graph), len(edges)) == (726, 3008)
     kinds = (Kind.TIMEOUT, Kind.REQUEST, Kind.INTERNAL, Kind.DELIVER)
     steps = {label for label in edges if label.kind in kinds}
-    refused, out_of_bounds = set(), set()
+    refused = set()
+    out_of_bounds = set()
     for state, session, enabled in sample(graph, 150):
         trial = session.fork()
         for label in steps.difference(enabled):

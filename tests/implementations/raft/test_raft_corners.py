@@ -49,9 +49,12 @@ from quorate.implementations.raft.records import encode
 from quorate.runtime.storage import MemoryLog
 from quorate.tests.implementations.raft.cluster import entry, follower, leader, of_kind, sends
 
-A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
+A = entry(1, "a")
+B = entry(1, "b")
+C = entry(1, "c")
 ABC = Configuration.of("abc")
-ELECTION, HEARTBEAT = TimedOut(RaftTimer.ELECTION), TimedOut(RaftTimer.HEARTBEAT)
+ELECTION = TimedOut(RaftTimer.ELECTION)
+HEARTBEAT = TimedOut(RaftTimer.HEARTBEAT)
 
 
 def acknowledged(core: RaftCore, peer: str, match: int, **more: Any) -> tuple[Any, ...]:

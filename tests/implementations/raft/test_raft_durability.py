@@ -49,7 +49,9 @@ from quorate.tests.runtime.storage.crashes import killed_after
 ABC = Configuration.of("abc")
 JOINT = ABC.entering("cde")
 SNAPSHOT = Snapshot(2, 1, JOINT.left(), (("client", 4),), b"\x00state")
-A, B, C = entry(1, "a"), entry(1, "b"), entry(2, "c")
+A = entry(1, "a")
+B = entry(1, "b")
+C = entry(2, "c")
 RECORDS: list[Record] = [
     TermRecord(3, None),
     TermRecord(3, "ü", 7),
@@ -177,7 +179,8 @@ def test_after_a_crash_at_each_write_the_rest_of_life_goes_on() -> None:
     assert len(writes) == 12
     for crashed, part in writes:
         log = MemoryLog()
-        core, journal = RaftCore("a", "abc"), RaftJournal(log)
+        core = RaftCore("a", "abc")
+        journal = RaftJournal(log)
         for number, event in enumerate(LIFE[: crashed + 1]):
             records = [e for e in core.handle(event) if isinstance(e, Persist)]
             journal.write(records if number < crashed else records[:part])
@@ -205,7 +208,8 @@ def test_a_checkpoint_is_there_whole_or_not_at_all(kept: int) -> None:
             """Not yet."""
 
     log = Lazy()
-    core, journal = RaftCore("a", "abc"), RaftJournal(log)
+    core = RaftCore("a", "abc")
+    journal = RaftJournal(log)
     for event in LIFE[:7]:
         journal.write(core.handle(event))
     MemoryLog.force(log)
@@ -223,7 +227,8 @@ def test_a_checkpoint_is_there_whole_or_not_at_all(kept: int) -> None:
 
 def test_old_generations_leave_the_log() -> None:
     log = MemoryLog()
-    core, journal = RaftCore("a", "abc"), RaftJournal(log)
+    core = RaftCore("a", "abc")
+    journal = RaftJournal(log)
     for event in LIFE:
         journal.write(core.handle(event))
     assert {key for key, _ in log.entries()} == {"2"}
@@ -251,7 +256,8 @@ def test_group_commit_forces_once_for_many_events() -> None:
             Counting.forces += 1
             super().force()
 
-    log, core = Counting(), RaftCore("a", "a")
+    log = Counting()
+    core = RaftCore("a", "a")
     journal = RaftJournal(log)
     effects = [*core.handle(TimedOut(RaftTimer.ELECTION))]
     for data in (b"x", b"y", b"z"):
@@ -264,10 +270,8 @@ def test_group_commit_forces_once_for_many_events() -> None:
 
 def test_records_that_need_no_force_stay_lazy() -> None:
     log = MemoryLog()
-    forced, lazy = (
-        Persist(TermRecord(1, "a"), forced=True),
-        Persist(TermRecord(2, "b"), forced=False),
-    )
+    forced = Persist(TermRecord(1, "a"), forced=True)
+    lazy = Persist(TermRecord(2, "b"), forced=False)
     RaftJournal(log).write((lazy, forced, lazy))
     assert len(log.durable()) == 2
     assert len(log.entries()) == 3

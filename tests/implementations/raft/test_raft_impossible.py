@@ -51,7 +51,8 @@ from quorate.tests.implementations.raft.cluster import (
     of_kind,
 )
 
-A, B = entry(1, "a"), entry(1, "b")
+A = entry(1, "a")
+B = entry(1, "b")
 PART = Snapshot(1, 1, Configuration.of("abc"), (), b"state")
 
 

@@ -80,7 +80,8 @@ def test_joint_majorities_meet_those_before_and_after(
 
 def test_majorities_one_server_apart_meet() -> None:
     for voters in groups("abcd")[1:]:
-        before, after = Configuration.of(voters), Configuration.of(voters).adding("e")
+        before = Configuration.of(voters)
+        after = Configuration.of(voters).adding("e")
         for one in groups(NAMES):
             for two in groups(NAMES):
                 if before.has_quorum(one) and after.has_quorum(two):

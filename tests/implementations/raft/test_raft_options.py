@@ -43,7 +43,9 @@ from quorate.tests.implementations.raft.cluster import (
     sends,
 )
 
-A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
+A = entry(1, "a")
+B = entry(1, "b")
+C = entry(1, "c")
 ELECTION = TimedOut(RaftTimer.ELECTION)
 
 

@@ -51,7 +51,8 @@ def test_data_and_sessions_outlive_kills_and_changes_of_members(tmp_path):
         LocalCluster("raft", dict.fromkeys(["n1", "n2", "n3"]), tmp_path, OPTIONS) as first,
         joining,
     ):
-        old, (new,) = leader_of(first.nodes), joining.nodes
+        old = leader_of(first.nodes)
+        (new,) = joining.nodes
         others = [one for one in first.nodes if one is not old]
         session = answer(others[0], "POST", "/sessions")[1]["session"]
         claim = {"expect": None, "value": "mine", "session": session, "sequence": 1}
@@ -94,7 +95,8 @@ def add(leader, new):
 def test_a_member_that_has_founded_a_cluster_by_mistake_says_who_claims_it(tmp_path):
     joining = LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true"])
     with LocalCluster("raft", {"n1": None}, tmp_path) as first, joining:
-        (old,), (new,) = first.nodes, joining.nodes
+        (old,) = first.nodes
+        (new,) = joining.nodes
         add(old, new)
         assert health(new)["claimed_by"] == {}
         new.stop()

@@ -35,7 +35,9 @@ from quorate.tests.implementations.raft.cluster import (
 )
 
 ABC = Configuration.of("abc")
-A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
+A = entry(1, "a")
+B = entry(1, "b")
+C = entry(1, "c")
 
 
 def part(index: int, term: int, data: bytes = b"state") -> Snapshot:

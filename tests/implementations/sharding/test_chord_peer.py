@@ -75,7 +75,8 @@ def test_only_the_awaited_answer_counts(sender, serial, row):
 
 
 def test_only_the_predecessor_renews_its_deadline():
-    core, renewed = peer(FOUND), (SetTimer(ChordTimer.NO_NOTIFICATION),)
+    core = peer(FOUND)
+    renewed = (SetTimer(ChordTimer.NO_NOTIFICATION),)
     assert core.handle(Received("10", Notify())) == renewed
     assert core.handle(Received("5", Notify())) == ()
     core.handle(TimedOut(ChordTimer.NO_NOTIFICATION))

@@ -17,7 +17,8 @@ def test_five_nodes_in_simulation():
 
 
 def test_only_the_heir_serves_the_data():
-    old, new = ShardServer("a", "a"), ShardServer("b", "a")
+    old = ShardServer("a", "a")
+    new = ShardServer("b", "a")
     old.handle(Put("x", "one"))
     old.handle(Put("y", "two"))
     _, sent, _ = old.handle(Give("b"))

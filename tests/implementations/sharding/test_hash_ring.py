@@ -11,10 +11,12 @@ from quorate.tests.depth import when_deep
 
 def changes(copies, most):
     """Grow to `most` nodes, replace as many at random, and shrink to one."""
-    ring, chance = Ring.of(["first"], copies=copies), random.Random(0)
+    ring = Ring.of(["first"], copies=copies)
+    chance = random.Random(0)
     for turn, joins in enumerate([True] * (most - 1) + [False, True] * most + [False] * (most - 1)):
         node = f"n{turn}" if joins else chance.choice(sorted(ring.shares()))
-        before, ring = ring, ring.join(node) if joins else ring.leave(node)
+        before = ring
+        ring = ring.join(node) if joins else ring.leave(node)
         yield before, node, ring
 
 
@@ -38,7 +40,9 @@ def test_only_the_keys_of_the_changing_node_move(copies):
         assert {len(set(arc)) for arc in after.arcs} == {min(copies, len(after.shares()))}
         moves = before.moves(after)
         for key in map(str, range(100)):
-            old, new, at = before.holders(key), after.holders(key), Ring.position(key)
+            old = before.holders(key)
+            new = after.holders(key)
+            at = Ring.position(key)
             assert old == new or {node} in (set(old) - set(new), set(new) - set(old))
             listed = [(move.before, move.after) for move in moves if move.start <= at < move.end]
             assert listed == ([] if old == new else [(old, new)])
@@ -58,7 +62,8 @@ def test_real_keys_spread_evenly_whatever_the_order_of_names():
 
 @pytest.mark.parametrize("names", ["ab", "abc", "abcde"])
 def test_primaries_are_even(names):
-    ring, keys = Ring.of(list(names), copies=3), [f"user:{number}" for number in range(15_000)]
+    ring = Ring.of(list(names), copies=3)
+    keys = [f"user:{number}" for number in range(15_000)]
     counts = Counter(map(ring.primary, keys))
     assert all(abs(counts[name] * len(names) / len(keys) - 1) < 0.05 for name in names)
 
@@ -67,7 +72,8 @@ def test_a_primary_is_a_holder_and_changes_only_with_its_node():
     for before, node, after in changes(3, 6):
         full = min(len(before.shares()), len(after.shares())) >= 3
         for key in map(str, range(100)):
-            old, new = before.primary(key), after.primary(key)
+            old = before.primary(key)
+            new = after.primary(key)
             assert new in after.holders(key)
             assert old == new or node in (old, new) or not full
 

@@ -50,8 +50,11 @@ class Cluster:
     """One arc, first on a and b. Messages arrive when `flush` is called."""
 
     def __init__(self):
-        self.logs, self.timers = defaultdict(MemoryLog), defaultdict(set)
-        self.cores, self.flying, self.answers = {"directory": ShardDirectory(arcs=1)}, [], []
+        self.logs = defaultdict(MemoryLog)
+        self.timers = defaultdict(set)
+        self.cores = {"directory": ShardDirectory(arcs=1)}
+        self.flying = []
+        self.answers = []
         for name in "abcd":
             self.restart(name)
         self.move("ab")

@@ -45,7 +45,9 @@ class Cluster(Deployment):
     """The first site is the directory. With replicas, one node that leaves is never heard again."""
 
     vocabulary = vocabulary(persist=STORE_CODEC.persist)
-    flawed, dead, events = (), None, 2500
+    flawed = ()
+    dead = None
+    events = 2500
 
     def create(self, name):
         return None
@@ -57,7 +59,10 @@ class Cluster(Deployment):
         return node, node.handle(Start())
 
     def start(self):
-        self.time, self.asked, self.ended, self.seen = count(), {}, {}, Counter()
+        self.time = count()
+        self.asked = {}
+        self.ended = {}
+        self.seen = Counter()
         for name in self.names:
             self.restart(name)
         first = Ring.of(self.names[1:4], copies=self.copies, virtual_nodes=4)
@@ -78,7 +83,8 @@ class Cluster(Deployment):
         super().restart(name)
 
     def work(self):
-        name, ring = self.random.choice(self.names[1:]), self.view.ring
+        name = self.random.choice(self.names[1:])
+        ring = self.view.ring
         if self.fault_free or name == self.dead:
             return
         if self.random.random() > 0.05:

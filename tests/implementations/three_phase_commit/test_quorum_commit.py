@@ -50,8 +50,11 @@ from quorate.runtime.storage import MemoryLog, SqliteLog
 
 SITES = ("S1", "S2", "S3")
 FIVE = (*SITES, "S4", "S5")
-W, PC, PA = QuorumState.UNCERTAIN, QuorumState.PRE_COMMITTED, QuorumState.PRE_ABORTED
-COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
+W = QuorumState.UNCERTAIN
+PC = QuorumState.PRE_COMMITTED
+PA = QuorumState.PRE_ABORTED
+COMMIT = Decision.COMMIT
+ABORT = Decision.ABORT
 SKEEN = "quorum3pc_lost_quorum_blocks"
 
 
@@ -143,7 +146,8 @@ def test_a_site_votes_when_it_is_asked() -> None:
 
 
 def test_an_election_gets_a_number_that_all_members_store_before_anything_is_attempted() -> None:
-    leader, member = voter("S2"), voter("S3")
+    leader = voter("S2")
+    member = voter("S3")
     effects = leader.handle(Elected("t", frozenset({"S2", "S3"})))
     assert sent(effects) == {("S3", Inquire("t"))}
     assert sent(received(member, "S2", Inquire("t"))) == {("S2", Counter("t", 1))}

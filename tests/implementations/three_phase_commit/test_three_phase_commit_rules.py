@@ -46,7 +46,8 @@ from quorate.implementations.three_phase_commit.flaws import rule
 from quorate.implementations.three_phase_commit.termination import TerminationAction
 from quorate.runtime.storage import MemoryLog, SqliteLog
 
-COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
+COMMIT = Decision.COMMIT
+ABORT = Decision.ABORT
 SITES = ("P1", "P2", "P3")
 
 

@@ -29,7 +29,8 @@ class Commit(Deployment):
         return kind.recover(name, self.load(log), flaws=self.mistakes)
 
     def start(self):
-        self.yes, self.outcomes = defaultdict(set), {f"t{k}": {} for k in range(self.transactions)}
+        self.yes = defaultdict(set)
+        self.outcomes = {f"t{k}": {} for k in range(self.transactions)}
         for name in self.outcomes:
             self.feed(self.names[0], core.Begin(name, self.names[1:]))
 

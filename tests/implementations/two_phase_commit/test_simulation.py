@@ -37,7 +37,8 @@ class Commit(Deployment):
     working = frozenset()
 
     def recover(self, name, log):
-        coordinator, records = self.names[0], self.load(log)
+        coordinator = self.names[0]
+        records = self.load(log)
         if name == coordinator:
             return core.Coordinator.recover(records, self.options)
         unfinished = [(t, coordinator) for at, t in sorted(self.working) if at == name]
@@ -45,7 +46,8 @@ class Commit(Deployment):
         return core.Participant.recover(name, records, self.options, unfinished=known)
 
     def start(self):
-        self.outcomes, self.votes = {}, defaultdict(list)
+        self.outcomes = {}
+        self.votes = defaultdict(list)
 
     def work(self):
         if self.fault_free and not any(self.sites[name].timers for name in self.names[1:]):
@@ -117,7 +119,8 @@ class Forwarding(Commit):
         super().carry_out_one(site, effect)
 
     def run_out(self, name, key=None):
-        site, coordinator = self.sites[name], self.sites[self.names[0]].running
+        site = self.sites[name]
+        coordinator = self.sites[self.names[0]].running
         state = coordinator and coordinator.transactions.get(key)
         may_hear = (
             (name, key) in self.told

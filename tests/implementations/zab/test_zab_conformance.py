@@ -36,8 +36,12 @@ class Calm:
     """An instance whose walks seldom take a fault. Uniform walks hardly get past discovery."""
 
     def __init__(self, instance):
-        self.ir, self.parameters, self.flaws = instance.ir, instance.parameters, instance.flaws
-        self.all, self.random, self.taken = instance.evaluator(), Random(0), set()
+        self.ir = instance.ir
+        self.parameters = instance.parameters
+        self.flaws = instance.flaws
+        self.all = instance.evaluator()
+        self.random = Random(0)
+        self.taken = set()
         self.leader = None
 
     def evaluator(self):

@@ -16,7 +16,8 @@ from quorate.runtime.contract import LocalError, Received, RemoteError, Send, Ti
 from quorate.runtime.storage import MemoryLog, SqliteLog
 
 OPTIONS = core.ZabOptions(("a", "b", "c"))
-DISK, TICK = TimedOut(core.ZabTimer.DISK), TimedOut(core.ZabTimer.TICK)
+DISK = TimedOut(core.ZabTimer.DISK)
+TICK = TimedOut(core.ZabTimer.TICK)
 FIRST, SECOND = (m.Transaction(m.Zxid(1, n), f"set x {n}") for n in (1, 2))
 SNAPSHOT = m.Snapshot(FIRST.zxid, "x is 1")
 
@@ -129,7 +130,8 @@ def test_only_a_follower_behind_the_snapshot_gets_it(last, snapshot):
 
 
 def test_a_leader_takes_the_snapshot_of_a_later_history():
-    replica, later = leader(replace(OPTIONS, diff=False)), m.Snapshot(m.Zxid(1, 5), "x is 5")
+    replica = leader(replace(OPTIONS, diff=False))
+    later = m.Snapshot(m.Zxid(1, 5), "x is 5")
     sent(replica, Received("b", m.AckEpoch(True, 1, later.zxid, (), later)), DISK, DISK)
     assert replica.handle(Received("b", m.AckLeader(later.zxid)))[0] == core.Restore(later)
     assert replica.handle(core.Compact(SNAPSHOT)) == []
@@ -144,7 +146,8 @@ def test_a_snapshot_of_a_transaction_that_was_never_saved_is_dropped():
 @pytest.mark.parametrize("kept", range(3))
 @pytest.mark.parametrize("write", [SNAPSHOT, m.Change(m.ZERO, (SECOND,), SNAPSHOT)])
 def test_a_crash_before_the_old_records_are_gone_loses_nothing(write, kept):
-    log, disk = MemoryLog(), DurableState(())
+    log = MemoryLog()
+    disk = DurableState(())
     records = StartRecord(4), AcceptedEpoch(3), CurrentEpoch(2), FIRST, SECOND
     core.persist(map(disk.write, records), log)
     for _ in range(3):
@@ -252,7 +255,8 @@ def test_a_leader_stays_for_a_server_that_has_promised_its_epoch():
 
 
 def test_a_late_frame_takes_no_acknowledgement_back():
-    near, far = ReliableLink((1, 1), (1, 7)), ReliableLink((1, 7), (1, 1))
+    near = ReliableLink((1, 1), (1, 7))
+    far = ReliableLink((1, 7), (1, 1))
     late = far.tick()
     far.receive(near.send("x"))
     near.receive(far.tick())
@@ -280,8 +284,10 @@ def test_a_broken_rule_closes_the_connection_and_is_reported():
 
 
 def test_a_link_repairs_loss_and_ignores_other_connections():
-    near, far = ReliableLink((1, 1), (1, 7)), ReliableLink((1, 7), (1, 1))
-    first, second = near.send("x"), near.send("y")
+    near = ReliableLink((1, 1), (1, 7))
+    far = ReliableLink((1, 7), (1, 1))
+    first = near.send("x")
+    second = near.send("y")
     assert ReliableLink((2, 7), (1, 1)).receive(first) == ()
     frames = (second, first, near.tick(), first)
     assert [far.receive(one) for one in frames] == [(), ("x",), ("y",), ()]

@@ -31,7 +31,9 @@ class Ensemble(Deployment):
         return core.ZabServer.recover(name, options, self.load(log), applied)
 
     def start(self):
-        self.done, self.order, self.epochs = {name: [] for name in self.names}, {}, set()
+        self.done = {name: [] for name in self.names}
+        self.order = {}
+        self.epochs = set()
         self.goal = None
         for name in self.names:
             self.restart(name)

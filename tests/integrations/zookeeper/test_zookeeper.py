@@ -105,7 +105,8 @@ def test_a_leader_counts_in_a_quorum_only_with_a_write_that_it_has_logged():
 
 
 def joining(server, sync, zxid):
-    leader, follower = {"server": 3, "from": server}, {"server": server, "from": 3}
+    leader = {"server": 3, "from": server}
+    follower = {"server": server, "from": 3}
     return [
         {"event": "Connected", "server": server, "leader": 3},
         {"event": "FOLLOWERINFO", **leader},

@@ -71,13 +71,15 @@ class Hidden:
     k = 0
     def __post_init__(self): self.k = self.n
 """
-INT, TAGGED = "int = 0", 'list[tuple] = [("a", 1)]'
+INT = "int = 0"
+TAGGED = 'list[tuple] = [("a", 1)]'
 MANAGED = f"""{INT}
     @contextlib.contextmanager
     def held(self):
         try: yield
         finally: self.v += 1"""
-SUMS, DUES = "list[Sum] = [Sum(2), Sum(1)]", "list[Due] = [Due(1, 3), Due(1, 1), Due(0, 2)]"
+SUMS = "list[Sum] = [Sum(2), Sum(1)]"
+DUES = "list[Due] = [Due(1, 3), Due(1, 1), Due(0, 2)]"
 PEERS = "list[Peer] = [Peer(1), Peer(1)]"
 CURRENT = f"{PEERS}\n    cur: Peer | None = None"
 TURNING = f"""{INT}
@@ -88,7 +90,8 @@ RENEWING = """list[list[int]] = [[1]]
     @property
     def rows(self): return self.v
     def renew(self): self.v[0] = [5]; return 0"""
-ORDERS, RUN = "list[Order] = [Up(1), Down(2)]", "m = V[i]; k = m.run(self); self.out.append(k)"
+ORDERS = "list[Order] = [Up(1), Down(2)]"
+RUN = "m = V[i]; k = m.run(self); self.out.append(k)"
 BOX = "V = [('b', {i})]; "
 
 ACCEPTED = [

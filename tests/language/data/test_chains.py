@@ -52,7 +52,8 @@ def instance(*steps: str, source: str = SOURCE) -> Any:
 def test_steps_on_chains_are_those_of_cpython() -> None:
     made = instance(*STEPS)
     assert not verify(made.ir)
-    ours, theirs = made.evaluator(), made.reference()
+    ours = made.evaluator()
+    theirs = made.reference()
     for state in reachable(made, 14):
         assert comparable([*ours.successors(state)]) == comparable([*theirs.successors(state)])
 

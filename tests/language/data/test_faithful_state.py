@@ -88,7 +88,8 @@ def test_other_managers_stay(manager: str, body: str, x: int) -> None:
 
 # --- `__init__` ---
 
-INIT, DOUBLE = "def __init__(self): self.x = 4", "@start\ndef double(self): self.x *= 2"
+INIT = "def __init__(self): self.x = 4"
+DOUBLE = "@start\ndef double(self): self.x *= 2"
 
 
 @pytest.mark.parametrize(
@@ -200,7 +201,8 @@ def test_a_field_needs_a_slot() -> None:
 
 @pytest.mark.parametrize("value", ["[None] * (self.x + 1)", "deepcopy(ROWS)"])
 def test_new_objects_do_not_start_shared(value: str) -> None:
-    start, body = f"def __init__(self): self.y = {value}", "self.y[0] = [1]; self.y[0].append(2)"
+    start = f"def __init__(self): self.y = {value}"
+    body = "self.y[0] = [1]; self.y[0].append(2)"
     assert not differs(made(start, body, "from copy import deepcopy\nROWS = [[0], [1]]"))
 
 

@@ -43,7 +43,8 @@ def test_locals_and_loops_do_what_plain_python_does(body: str) -> None:
 
 
 def test_generated_sharing_is_followed_or_refused() -> None:
-    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", by_depth(12, 120)))
+    followed = 0
+    tried = int(os.environ.get("QUORATE_SPECS", by_depth(12, 120)))
     for seed in range(tried):
         try:
             made = instance([sharing_body(random.Random(seed).randrange)])

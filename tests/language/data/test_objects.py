@@ -138,7 +138,8 @@ def test_an_object_that_may_be_elsewhere_is_refused(body: str) -> None:
 
 
 def test_generated_steps_are_followed_or_refused() -> None:
-    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", by_depth(10, 100)))
+    followed = 0
+    tried = int(os.environ.get("QUORATE_SPECS", by_depth(10, 100)))
     for seed in range(tried):
         try:
             made = instance([object_body(random.Random(seed).randrange)])

@@ -257,7 +257,8 @@ def test_every_engine_computes_what_plain_python_does(table: str) -> None:
 def test_values_are_shown_as_in_python_and_survive_files() -> None:
     made = instance([])
     (state,) = made.reference().initial_states()
-    codec, shown = ValueCodec(made.universe), {}
+    codec = ValueCodec(made.universe)
+    shown = {}
     for variable, value in zip(made.ir.variables, state, strict=True):
         shown[variable.name] = show(value)
         item = codec.encode(value, variable.type)

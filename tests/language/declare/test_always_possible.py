@@ -128,7 +128,8 @@ def test_a_condition_says_from_which_states() -> None:
 
 def test_reference_and_ir_agree_about_the_condition() -> None:
     instance = instantiate(Fuse)
-    reference, evaluator = instance.reference(), instance.evaluator()
+    reference = instance.reference()
+    evaluator = instance.evaluator()
     for length in range(3):
         for semantics in (reference, evaluator):
             assert semantics.demands("half", (length, False)) is (length == 2)

@@ -105,7 +105,8 @@ class Undrawn(Mailbox[Message]):
 
 def test_the_reference_and_the_ir_draw_the_same_steps() -> None:
     instance = instantiate(Drawn)
-    reference, evaluator = instance.reference(), instance.evaluator()
+    reference = instance.reference()
+    evaluator = instance.evaluator()
     (state,) = reference.initial_states()
     for _ in range(2):
         assert isinstance(state, tuple)
@@ -195,9 +196,11 @@ class Few(Spec):
 @pytest.mark.parametrize(("spec", "states"), [(Equal, None), (Few, (1 + 3) * (1 + 6))])
 def test_all_engines_try_the_same_values(spec: type[Spec], states: int | None) -> None:
     instance = instantiate(spec)
-    reference, evaluator = instance.reference(), instance.evaluator()
+    reference = instance.reference()
+    evaluator = instance.evaluator()
     seen = set(reference.initial_states())
-    todo, steps = list(seen), 0
+    todo = list(seen)
+    steps = 0
     while todo:
         state = todo.pop()
         assert isinstance(state, tuple)

@@ -343,7 +343,8 @@ def test_a_choice_of_nothing_is_not_enabled() -> None:
 
 
 def test_a_false_guard_hides_a_later_trap() -> None:
-    guard, trap = "(require self.x)", "(require (eq (floordiv 1 0) 1))"
+    guard = "(require self.x)"
+    trap = "(require (eq (floordiv 1 0) 1))"
     variable = "(variable x bool #false)"
     hidden = evaluator(variable, f"(action a internal () {guard} {trap})")
     assert hidden.successors((False,)) == []

@@ -30,7 +30,8 @@ def test_every_node_type_and_sort_is_visited(seed):
 
 
 def test_a_rewrite_splices_tuples_and_shares_the_rest():
-    x, true = Local(BOOL, "x"), Const(BOOL, True)
+    x = Local(BOOL, "x")
+    true = Const(BOOL, True)
     guard = Require(x)
     branch = If(Apply(BOOL, Op.NOT, (true,)), (guard,))
     assert walk.rewritten(branch, Require, lambda _: ()).then == ()

@@ -8,7 +8,8 @@ from quorate.language.process.unwinding import unwinding
 from quorate.language.values.labels import Trap
 from quorate.tests.language.process.test_forms import example
 
-RING, PLAN = "it = deque([1, 2, 3])", "it = Ordered([1, 2])"
+RING = "it = deque([1, 2, 3])"
+PLAN = "it = Ordered([1, 2])"
 SHRINKS = "self.it.clear()\nawait point()\nself.it.extend([4, 5, 6])"
 CHANGES = {
     "a list shrinks and grows": ("chain(self.it, [7], self.it)", SHRINKS, "it = [1, 2, 3]"),
@@ -58,6 +59,7 @@ def test_every_order_of_steps_ends_as_in_python(name, tmp_path):
     loop = f"for n in {source}:\n    await point()\n    self.seen.append({number})"
     spec = example(tmp_path, loop, other, more)
     variant = under_cpython(unwinding(spec, cursors=True), {})
-    semantics, names = variant.evaluator(), [one.name for one in variant.ir.variables]
+    semantics = variant.evaluator()
+    names = [one.name for one in variant.ir.variables]
     (start,) = semantics.initial_states()
     assert translated_runs(semantics, start, names.index("seen")) == real_runs(semantics.machine)

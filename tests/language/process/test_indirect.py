@@ -107,7 +107,8 @@ def late(self, n):
 def handler(self):
     return self.late if self.count else self.early
 """
-ADMIN, REPLICATED = "admin: Admin = Admin()", "it: Replica = Replica([1, 2])"
+ADMIN = "admin: Admin = Admin()"
+REPLICATED = "it: Replica = Replica([1, 2])"
 GROW = "self.it.held.append(7)"
 
 

@@ -49,7 +49,8 @@ def test_generated_processes_step_as_their_coroutines(seed, tmp_path):
 
 
 def test_generated_processes_step_alike_when_they_are_compiled(tmp_path):
-    seeds, compiled = by_depth([0, 20], range(24)), 0
+    seeds = by_depth([0, 20], range(24))
+    compiled = 0
     for seed in seeds:
         try:
             instance = instantiate(loaded(generated_source(seed), tmp_path).Generated)

@@ -345,7 +345,8 @@ def test_the_syntax_is_right(name: str) -> None:
 
 def test_a_module_is_the_same_in_every_process(tmp_path: Path) -> None:
     """Python gives texts other hashes, and sets another order, in each."""
-    code, made = "from quorate.cli.main import main; main()", set()
+    code = "from quorate.cli.main import main; main()"
+    made = set()
     for seed in by_depth("12", "123"):
         words = ["-c", code, "export", "raft", "--to", "tla", "--out", str(tmp_path / seed)]
         environment = {**os.environ, "PYTHONHASHSEED": seed}

@@ -305,7 +305,9 @@ def test_the_parser_reads_as_sany_does() -> None:
 def test_tlc_computes_generated_arithmetic(tmp_path: Path) -> None:
     command = tlc.tlc_command()
     assert command is not None
-    lines, wanted, helpers = [], [], set()
+    lines = []
+    wanted = []
+    helpers = set()
     for seed in range(400, 1000):
         expr, values = drawn(seed)
         value = meant(expr, values)

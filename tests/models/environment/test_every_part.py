@@ -76,7 +76,8 @@ def load(tmp_path, monkeypatch):
 
 
 def graph(instance):
-    evaluator, states = instance.evaluator(), reachable(instance)
+    evaluator = instance.evaluator()
+    states = reachable(instance)
     steps = (step for state in states for step in evaluator.successors(state))
     return len(states), sorted(step.label.action.removeprefix("it_") for step in steps)
 
@@ -84,7 +85,8 @@ def graph(instance):
 @pytest.mark.parametrize("name", MIXINS)
 def test_a_part_has_the_graph_of_its_mixin(load, name):
     arguments, settings, calls = USES[name]
-    mixin, body = f"environment.{name}[{arguments}]", "    servers: Nodes[Server] = parameter(2)\n"
+    mixin = f"environment.{name}[{arguments}]"
+    body = "    servers: Nodes[Server] = parameter(2)\n"
     for number, call in enumerate(calls.split("; ")):
         body += f"    @action\n    def step{number}(self, a: Server, b: Server):\n        {call}\n"
     plain = re.sub(r"\bit\.", "self.", f"class Plain({mixin}):\n{body}").replace("Server", "Node")

@@ -90,7 +90,8 @@ class Sites(Timers[Client], Partitions[Server]):
 
 
 def reachable(instance):
-    reference, evaluator = instance.reference(), instance.evaluator()
+    reference = instance.reference()
+    evaluator = instance.evaluator()
     states = list(reference.initial_states())
     for state in states:
         steps = reference.successors(state)

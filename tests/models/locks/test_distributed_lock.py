@@ -27,7 +27,8 @@ def states_by_formula(nodes: int, epochs: int) -> int:
 
 @pytest.mark.parametrize("entry", COUNTED, ids=lambda entry: entry.name)
 def test_the_formula_agrees(entry: InstanceEntry) -> None:
-    nodes, epochs = entry.parameters["nodes"], entry.parameters["epochs"]
+    nodes = entry.parameters["nodes"]
+    epochs = entry.parameters["epochs"]
     assert isinstance(nodes, int)
     assert isinstance(epochs, int)
     assert states_by_formula(nodes, epochs) == entry.distinct == entry.generated

@@ -55,12 +55,15 @@ def steps(state: State, clients: int, tokens: int) -> Iterator[State]:
 def test_a_search_by_hand_agrees() -> None:
     """Two tokens keep the independent search short."""
     entry = MODEL.instance("clients-2")
-    clients, tokens = entry.parameters["clients"], entry.parameters["max_token"]
+    clients = entry.parameters["clients"]
+    tokens = entry.parameters["max_token"]
     assert isinstance(clients, int)
     assert isinstance(tokens, int)
     none: frozenset[int] = frozenset()
     level = {State(0, (), (0,) * clients, none, none, none, 0)}
-    seen, generated, depth = set(level), 1, 0
+    seen = set(level)
+    generated = 1
+    depth = 0
     while level:
         depth += 1
         following = [after for state in level for after in steps(state, clients, tokens)]

@@ -104,7 +104,8 @@ def test_every_property_is_broken_by_something() -> None:
 
 
 def test_the_history_of_votes_adds_no_states_where_there_is_one_term() -> None:
-    (votes, raft) = (VOTES.instance("one-term"), registry.find("raft").instance("one-term"))
+    votes = VOTES.instance("one-term")
+    raft = registry.find("raft").instance("one-term")
     assert votes.parameters == raft.parameters
     counts = (votes.distinct, votes.generated, votes.depth)
     assert counts == (raft.distinct, raft.generated, raft.depth)

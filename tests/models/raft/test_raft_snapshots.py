@@ -123,7 +123,8 @@ def test_what_follows_the_last_included_entry_is_retained() -> None:
     spec.network.add(early)
     spec.receive_append_entries(early)
     spec.compact(a)
-    message, before = offer(spec, a, c), deepcopy(spec)
+    message = offer(spec, a, c)
+    before = deepcopy(spec)
     spec.receive_install_snapshot(message)
     assert before.suffix_retained(spec)
     assert (len(spec.log[c]), spec.snapshot_index[c], spec.commit_index[c]) == (2, 1, 1)
@@ -141,7 +142,8 @@ def test_a_log_with_another_entry_there_is_discarded_whole() -> None:
     replicate(spec, a, b)
     spec.compact(a)
     spec.next_index[a][c] = 1
-    message, before = offer(spec, a, c), deepcopy(spec)
+    message = offer(spec, a, c)
+    before = deepcopy(spec)
     spec.receive_install_snapshot(message)
     assert before.conflict_discarded(spec)
     assert spec.log[c] == spec.log[a]

@@ -23,11 +23,18 @@ class Driver:
     """Runs cores on one clock. Every message is encoded, and every record goes through a log."""
 
     def __init__(self, system, logs=()):
-        self.system, self.now, self.random = system, 0, Random(1)
+        self.system = system
+        self.now = 0
+        self.random = Random(1)
         self.logs = {name: storage.MemoryLog() for name in system.sites} | dict(logs)
-        self.cores, self.journals, self.timers = {}, {}, {}
-        self.mail, self.answers, self.ids = [], {}, count()
-        self.cut, self.others = set(), []
+        self.cores = {}
+        self.journals = {}
+        self.timers = {}
+        self.mail = []
+        self.answers = {}
+        self.ids = count()
+        self.cut = set()
+        self.others = []
         """The sites whose messages are lost, and the effects that no driver needs to know."""
         for name in system.sites:
             self.start(name)
@@ -49,7 +56,8 @@ class Driver:
             self.carry_out(name, self.cores[name].handle(one))
 
     def carry_out(self, name, effects):
-        core, later = self.cores[name], []
+        core = self.cores[name]
+        later = []
         for effect in self.journals[name].write(effects):
             if isinstance(effect, c.Send):
                 self.mail.append((name, effect.to, core.interface.codec.encode(effect.message)))

@@ -64,7 +64,8 @@ def running(site):
 
 def value_of(kind, random):
     """A random value of a type. It shares no code with the contract's reading of annotations."""
-    origin, arguments = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    arguments = get_args(kind)
     if kind in LEAVES:
         return random.choice(LEAVES[kind])
     if origin is frozenset or ... in arguments:
@@ -83,7 +84,8 @@ def spoilt(value):
     """Copies of a dataclass with a value of a wrong type in one field, at any depth."""
     hints = get_type_hints(type(value))
     for name in (one.name for one in fields(value)):
-        allowed, inner = get_args(hints[name]) or [hints[name]], getattr(value, name)
+        allowed = get_args(hints[name]) or [hints[name]]
+        inner = getattr(value, name)
         wrong = [one for one in JUNK if type(one) not in allowed or one == JUNK[-1]]
         for other in [*wrong, *(spoilt(inner) if is_dataclass(inner) else ())]:
             yield replace(value, **{name: other})
@@ -124,7 +126,8 @@ def test_one_driver_runs_and_recovers_each_system(name):
 @pytest.mark.parametrize("name", STORED)
 def test_logs_of_an_earlier_release_open(name):
     """The logs hold the system's `calls`."""
-    system, logs = SYSTEMS[name], {}
+    system = SYSTEMS[name]
+    logs = {}
     for site, entries in STORED[name].items():
         logs[site] = storage.MemoryLog()
         for key, entry in entries:
@@ -180,7 +183,8 @@ def test_every_message_makes_the_round_trip(site):
 
 @every_core
 def test_damaged_bytes_are_a_message_or_a_remote_error(site):
-    interface, random = running(site).interface, Random(1)
+    interface = running(site).interface
+    random = Random(1)
     for data in map(interface.codec.encode, examples(interface.messages)):
         at = random.randrange(len(data))
         patch = random.choice([b"", b"[", b"{}", b"1.5", b"null", b'"', b"\xff", b"true", b",0"])
@@ -222,7 +226,8 @@ def test_a_wrong_message_is_a_remote_error_and_changes_nothing(site):
 def test_no_well_typed_event_ruins_a_core_or_its_log(site):
     """A core takes it or refuses it unchanged, and can then recover from what it has written."""
     system, name = SITES[site]
-    driver, random = after_calls(system), Random(1)
+    driver = after_calls(system)
+    random = Random(1)
     kind, nodes, options = SYSTEMS[system].sites[name]
     senders = [*SYSTEMS[system].sites, "stranger"]
     events = [c.Received(random.choice(senders), one) for one in examples(kind.interface.messages)]
@@ -230,7 +235,8 @@ def test_no_well_typed_event_ruins_a_core_or_its_log(site):
     refusal = c.ProtocolError if kind is zab.ZabReplica else c.RemoteError
     saved = pickle.dumps(driver.cores[name])
     for event in [*events, *(c.Call(-1, one) for one in examples(kind.interface.requests))]:
-        core, log = pickle.loads(saved), driver.logs[name].copy()
+        core = pickle.loads(saved)
+        log = driver.logs[name].copy()
         before = pickle.dumps(core)
         try:
             effects = core.handle(event)

@@ -25,7 +25,8 @@ MORE = {
 @pytest.mark.parametrize("forced", [False, True])
 @pytest.mark.parametrize("package", [*JSON, three_phase_commit, quorum_messages])
 def test_records_come_back_after_at_most_one_force(package, forced):
-    records, log = KEPT[package.load] + MORE.get(package, ()), Mock(wraps=MemoryLog())
+    records = KEPT[package.load] + MORE.get(package, ())
+    log = Mock(wraps=MemoryLog())
     effects = [one for record in records for one in (Persist(record, forced), Send("a", record))]
     sends = tuple(effects[1::2])
     assert package.persist(effects, log) == sends

@@ -86,7 +86,8 @@ def fork_servers():
 
 @pytest.fixture(autouse=True, scope="module")
 def forked_nodes(fork_servers):
-    turns, last = itertools.count(), {}
+    turns = itertools.count()
+    last = {}
 
     def start(command, *, stdout, **_):
         turn = last[stdout.name] = last[stdout.name] + 1 if stdout.name in last else next(turns)

@@ -51,15 +51,20 @@ class AgreeingDatabase:
 
 class FuzzedCluster:
     def __init__(self, protocol, settings, folder, seed):
-        self.random, self.seen, self.services = Random(seed), [], {}
-        self.words, self.is_wrong, self.failures = ["a", *NAMES, "%00", "%ff", "_"], False, []
+        self.random = Random(seed)
+        self.seen = []
+        self.services = {}
+        self.words = ["a", *NAMES, "%00", "%ff", "_"]
+        self.is_wrong = False
+        self.failures = []
         for name in NAMES:
             peers = {one: HERE for one in NAMES if one != name}
             config = NodeConfig(protocol, name, folder / name, HERE, HERE, peers, timeout=0.02)
             kind = find(protocol)
             node = NodeRuntime(config, *split_settings(kind.settings_type, settings))
             node.peers.send = lambda to, item, name=name: self.carry(name, to, item)
-            node.peers.is_up, node.peers.dial = peers.__contains__, lambda *_: None
+            node.peers.is_up = peers.__contains__
+            node.peers.dial = lambda *_: None
             node.warn = lambda text: "a route failed" in text and self.failures.append(text)
             self.services[name] = service = kind(node)
             if protocol.endswith("commit"):
@@ -134,7 +139,8 @@ class FuzzedCluster:
     def message(self):
         random = self.random
         sender, to, (source, part, data) = random.choice(self.seen[-random.choice((10, 10**6)) :])
-        node, roll = self.services[to].node, random.random()
+        node = self.services[to].node
+        roll = random.random()
         if roll < 0.15 and part in node.cores:
             interface = node.cores[part].core.interface
             with suppress(ValueError, TypeError):
@@ -144,7 +150,8 @@ class FuzzedCluster:
             value = mutated(msgspec.msgpack.decode(data), random)
             data = msgspec.msgpack.encode(mutated(value, random) if roll < 0.4 else value)
         if random.random() < 0.15:
-            sender, source = random.choice([*NAMES, "n9"]), random.choice([source, "", "x"])
+            sender = random.choice([*NAMES, "n9"])
+            source = random.choice([source, "", "x"])
         node.receive(sender, random.choice(NUMBERS), [(source, part, data)])
 
 

@@ -47,7 +47,8 @@ def test_a_free_port_is_kept_for_its_server():
 
 
 def test_get_put_and_compare_and_set(node):
-    path, first = "/kv/a%2F%C3%BC", {"x": [1, "ü"], "y": 10**30}
+    path = "/kv/a%2F%C3%BC"
+    first = {"x": [1, "ü"], "y": 10**30}
     assert answer(node, "GET", path) == (200, {"value": None})
     assert answer(node, "PUT", path, {"value": first}) == (200, {"ok": True})
     refused = answer(node, "POST", f"{path}/cas", {"expect": None, "value": 2})
@@ -96,7 +97,8 @@ def test_bad_requests_get_an_error_and_change_nothing(node):
 
 def test_a_pipeline_is_answered_in_order_up_to_its_first_fault(node):
     with connect(node) as link:
-        good, bad = put(b'{"value":1}', b"/kv/p", b""), put(b"?", more=b"")
+        good = put(b'{"value":1}', b"/kv/p", b"")
+        bad = put(b"?", more=b"")
         link.sendall(good + bad + good + b"junk\r\n" + good)
         assert statuses(link) == [200, 400, 200, 400]
 

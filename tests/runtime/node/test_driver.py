@@ -18,7 +18,8 @@ def drive(folder, scenario, name="n1", peers=("n2",)):
 
     async def run():
         config = NodeConfig("notes", name, folder, HERE, HERE, dict.fromkeys(peers, HERE))
-        node, left = NodeRuntime(config, NodeSettings(), {}), []
+        node = NodeRuntime(config, NodeSettings(), {})
+        left = []
         node.driver.send = lambda *_: left.append("message")
         try:
             scenario(node, node.host(Notes), left)

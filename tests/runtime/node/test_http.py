@@ -27,7 +27,8 @@ H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: A
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory):
-    folder, patient = tmp_path_factory.mktemp("one"), [f"--set=request_seconds={PATIENCE}"]
+    folder = tmp_path_factory.mktemp("one")
+    patient = [f"--set=request_seconds={PATIENCE}"]
     with LocalCluster("raft", {"n1": None}, folder, patient) as cluster:
         yield leader_of(cluster.nodes)
         assert cluster.nodes[0].stop() == 0
@@ -190,7 +191,8 @@ show({method: "PUT", body})
 def test_a_usual_client_writes_whole_and_in_chunks_and_reads(node, program, tmp_path):
     if not shutil.which(program):
         pytest.skip(f"{program} is not installed")
-    url, body = f"http://127.0.0.1:{node.port}/kv/{program}", f'{{"value":"{program}"}}'
+    url = f"http://127.0.0.1:{node.port}/kv/{program}"
+    body = f'{{"value":"{program}"}}'
     (tmp_path / "Client.java").write_text(JAVA)
     plain = ["-s", "--noproxy", "*", "--http2", url]
     sent = [*plain, "-X", "PUT", "-d", body]

@@ -38,7 +38,8 @@ def meet(caller, called, *, crashes=False):
 @pytest.mark.parametrize("names", ["ab", "abc", "abcde"])
 def test_founders_agree_in_any_order_and_despite_crashes(names):
     for seed in range(by_depth(50, 2000)):
-        random, nodes = Random(seed), founders("", names, same_founders=True)
+        random = Random(seed)
+        nodes = founders("", names, same_founders=True)
         for _ in range(random.randrange(12)):
             assert meet(*random.sample(nodes, 2), crashes=random.random() < 0.5)
         assert all(meet(one, nodes[0]) for one in nodes[1:] * 2)
@@ -93,7 +94,8 @@ def test_a_lost_folder_is_noticed_by_a_node_that_has_only_heard_of_it():
 
 
 def test_a_founder_that_lost_its_folder_unnoticed_does_not_part_the_others():
-    (a, b, c), again = founders("", "abc"), founders("new ", "abc")[1]
+    a, b, c = founders("", "abc")
+    again = founders("new ", "abc")[1]
     assert [meet(*pair) for pair in [(a, c), (a, b), (again, c), (a, c)]] == [True] * 4
     assert not meet(again, a)
 
@@ -125,7 +127,9 @@ def test_a_peer_of_an_earlier_release_is_judged_by_its_folder():
 def test_a_wrong_request_for_a_member_is_refused_and_ends_nobody(tmp_path):
     east, west = (LocalCluster("raft", {"n1": None}, tmp_path / x) for x in ("east", "west"))
     with east, west, LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true"]) as third:
-        (own,), (other,), (spare,) = east.nodes, west.nodes, third.nodes
+        (own,) = east.nodes
+        (other,) = west.nodes
+        (spare,) = third.nodes
         new = {"node": "n2", "address": f"127.0.0.1:{spare.peer_port}"}
         assert answer(own, "POST", "/members", new)[0] == 200
         status, body = answer(other, "POST", "/members", new)

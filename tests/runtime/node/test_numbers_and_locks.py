@@ -80,11 +80,15 @@ def test_locks_have_limits(tmp_path):
 
 @given(st.lists(st.tuples(st.sampled_from("abcdefg"), st.booleans(), st.booleans()), min_size=9))
 def test_tokens_grow_although_free_locks_are_forgotten(steps):
-    cell, session, last, held = LockDatabase(keep=1), LockSession(1, "k"), {}, set()
+    cell = LockDatabase(keep=1)
+    session = LockSession(1, "k")
+    last = {}
+    held = set()
     for name, holds, restarts in steps:
         token = cell.lock(name).generation + 1
         assert token > last.get(name, 0)
-        last[name], held = token, held | {name} if holds else held - {name}
+        last[name] = token
+        held = held | {name} if holds else held - {name}
         cell.apply(LockChange((LockState(name, token, session if holds else None),)))
         if restarts:
             cell = LockDatabase([CODEC.decode(CODEC.encode(cell.snapshot()))], keep=1)

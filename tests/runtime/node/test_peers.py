@@ -70,7 +70,8 @@ def test_clients_need_a_certificate_of_the_authority(cluster, folder):
     nodes.certify(folder / "other", ["client"])
     foreign = nodes.client_context(folder / "other", "client")
     foreign.load_verify_locations(folder / "ca.pem")
-    node, good = cluster[0], cluster[0].context
+    node = cluster[0]
+    good = cluster[0].context
     for node.context in (None, nodes.client_context(folder, None), foreign):
         assert node.request("GET", "/health") == (0, None)
     node.context = good
@@ -78,7 +79,8 @@ def test_clients_need_a_certificate_of_the_authority(cluster, folder):
 
 
 def test_a_peer_needs_a_nodes_certificate_for_its_own_name(cluster, folder):
-    node, note = cluster[0], [frame(["Note", "x", 1])]
+    node = cluster[0]
+    note = [frame(["Note", "x", 1])]
     before = health(node)["notes"]
     assert exchange(node, folder, None, "n9", note) == "UNAVAILABLE"
     assert exchange(node, folder, "client", "client", note) == "PERMISSION_DENIED"
@@ -100,7 +102,8 @@ def test_bad_frames_and_messages_change_nothing(cluster, folder):
 
 def test_a_stalled_peer_holds_nobody_up_and_its_queue_is_bounded(cluster):
     sender, other, stalled = cluster
-    before, sent = health(other)["notes"], 0
+    before = health(other)["notes"]
+    sent = 0
     stalled.process.send_signal(signal.SIGSTOP)
     try:
         while "n3 is too slow" not in sender.output.read_text():

@@ -17,7 +17,9 @@ class SwallowingChannel:
     """Its first call answers a cancellation with its own error, or goes on waiting."""
 
     def __init__(self, *, fails):
-        self.fails, self.calls, self.is_reading = fails, 0, asyncio.Event()
+        self.fails = fails
+        self.calls = 0
+        self.is_reading = asyncio.Event()
 
     def stream_stream(self, _):
         return lambda metadata: self
@@ -38,7 +40,8 @@ class SwallowingChannel:
 def test_dialling_ends_at_a_close_or_a_hang_up(tmp_path, fails, closes):
     async def run():
         config = NodeConfig("notes", "n1", tmp_path, HERE, HERE, {"n2": HERE})
-        node, channel = NodeRuntime(config, NodeSettings(), {}), SwallowingChannel(fails=fails)
+        node = NodeRuntime(config, NodeSettings(), {})
+        channel = SwallowingChannel(fails=fails)
         node.peers._channel = lambda *_: nullcontext(channel)
         with closing(node.driver):
             node.dial("n2", HERE)

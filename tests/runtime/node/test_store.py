@@ -51,7 +51,8 @@ def test_the_session_used_longest_ago_expires_and_its_number_is_not_reused():
 
 
 def test_a_full_store_takes_only_writes_that_do_not_grow_it():
-    store, big = KeyValueStore(), b"1" * 800
+    store = KeyValueStore()
+    big = b"1" * 800
     puts = [("a", big), ("b", big), ("a", b"null"), ("b", big)]
     results = run(store, *(StoreOperation(OperationKind.PUT, *one) for one in puts))
     assert [status for status, _ in results] == [200, 413, 200, 200]

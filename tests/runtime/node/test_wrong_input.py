@@ -33,7 +33,8 @@ SERVED = [
         ("three-phase-commit", {"quorum": "false"}),
     ),
 ]
-LATER, BALLOT = b"\xc1kv\x7f", Ballot(9, "n2")
+LATER = b"\xc1kv\x7f"
+BALLOT = Ballot(9, "n2")
 SNAPSHOT = raft.Snapshot(5, 9, raft.Configuration(("n1", "n2", "n3")), (), b"junk")
 UNREADABLE = [
     ("raft", raft.AppendEntries(9, 0, 0, (raft.Entry(9, raft.Command(LATER)),), 1)),
@@ -82,7 +83,8 @@ def test_a_client_of_files_ignores_an_answer_to_another_kind_of_request(asked, a
 
 def test_a_request_that_is_given_up_before_it_begins_leaves_no_coroutine(tmp_path):
     async def run():
-        cluster, work = FuzzedCluster("counters", {}, tmp_path, 0), asyncio.sleep(0)
+        cluster = FuzzedCluster("counters", {}, tmp_path, 0)
+        work = asyncio.sleep(0)
         node = cluster.nodes[0]
         node.route("GET", "/wait", lambda _: work)
         node.dispatch(HttpRequest("GET", "/wait", b"", lambda *_: None))

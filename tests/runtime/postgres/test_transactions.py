@@ -208,7 +208,8 @@ def test_a_client_leaves_nothing_in_the_session(server):
     )
 
     async def states():
-        database, seen = PostgresDatabase(server.address("n1"), 60, 60), []
+        database = PostgresDatabase(server.address("n1"), 60, 60)
+        seen = []
         for text in (state, changes, state):
             connection, results = await database.work([SqlStatement(text)])
             await database.prepare(connection, "own")

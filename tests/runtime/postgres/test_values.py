@@ -54,7 +54,8 @@ def server(running):
 @pytest.fixture(scope="module")
 def nodes(server, tmp_path_factory):
     options = [f"--set=database={as_app(server, '{node}')}", "--set=request_seconds=120"]
-    names, folder = dict.fromkeys(("utf", "latin")), tmp_path_factory.mktemp("values")
+    names = dict.fromkeys(("utf", "latin"))
+    folder = tmp_path_factory.mktemp("values")
     with LocalCluster("two-phase-commit", names, folder, [*options, "--timeout=1"]) as cluster:
         for node in cluster.nodes:
             eventually(lambda x=node: health(x).get("ready") and all(health(x)["peers"].values()))
@@ -244,7 +245,8 @@ def peak_megabytes(node):
 
 @pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="needs /proc")
 def test_large_answers_are_refused_before_they_are_read(nodes):
-    before, huge = peak_megabytes(nodes["utf"]), "repeat(repeat('x', 1000), 40000)"
+    before = peak_megabytes(nodes["utf"])
+    huge = "repeat(repeat('x', 1000), 40000)"
     for text in (huge, f"{huge}::int", "generate_series(1, 1000000000)"):
         assert post(nodes, [f"SELECT {text}"]) == (
             409,

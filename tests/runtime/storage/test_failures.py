@@ -145,7 +145,8 @@ def test_an_error_in_any_statement(
         setattr(failing, how, True)
     failed = 0
     for number in itertools.count(1):
-        log, twin = SqliteLog(tmp_path / str(number)), MemoryLog()
+        log = SqliteLog(tmp_path / str(number))
+        twin = MemoryLog()
         failing.left = number
         before: tuple[tuple[str, bytes], ...] = ()
         for step in STEPS:

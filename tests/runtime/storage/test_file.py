@@ -32,11 +32,15 @@ def reopened(path):
 
 @pytest.mark.parametrize("seed", range(by_depth(2, 30)))
 def test_it_agrees_with_the_log_in_memory_across_crashes(tmp_path, seed):
-    random, twin, log = Random(seed), MemoryLog(), FileLog(tmp_path / "log")
+    random = Random(seed)
+    twin = MemoryLog()
+    log = FileLog(tmp_path / "log")
     for _ in range(150):
-        key, choice = random.choice("abc"), random.random()
+        key = random.choice("abc")
+        choice = random.random()
         if choice < 0.7:
-            entry, forced = random.randbytes(random.choice([3, 100_000])), random.random() < 0.5
+            entry = random.randbytes(random.choice([3, 100_000]))
+            forced = random.random() < 0.5
             log.append(key, entry, forced=forced)
             twin.append(key, entry, forced=forced)
         elif choice < 0.9:
@@ -54,7 +58,8 @@ def test_it_agrees_with_the_log_in_memory_across_crashes(tmp_path, seed):
 
 
 def test_no_damaged_byte_is_taken_for_good(path):
-    good, harmless = path.read_bytes(), 0
+    good = path.read_bytes()
+    harmless = 0
     for at in range(len(good)):
         path.write_bytes(good[:at] + bytes([good[at] ^ 4]) + good[at + 1 :])
         try:

@@ -34,9 +34,11 @@ class Jugs(Spec):
 
 def _instances(names, actors, *, killed):
     """Compare with one machine. All searches share one team, since actors are slow to start."""
-    exchange, made = team.RayShardHosts.exchange, team.RayShardHosts
+    exchange = team.RayShardHosts.exchange
+    made = team.RayShardHosts
     with connect("local") as cluster:
-        shared, rounds = made(cluster, actors), []
+        shared = made(cluster, actors)
+        rounds = []
 
         def killing(self, *, expand):
             rounds.append(expand)
@@ -89,7 +91,8 @@ def test_a_spec_that_only_the_driver_can_see():
         CliRunner().invoke(app, words + more) for more in ([], ["--cluster", "local"])
     )
     assert (alone.exit_code, divided.exit_code) == (1, 1)
-    alone, divided = json.loads(alone.stdout), json.loads(divided.stdout)
+    alone = json.loads(alone.stdout)
+    divided = json.loads(divided.stdout)
     assert divided["exchanged_bytes"] > 0
     for key in ("distinct_states", "generated_states", "levels", "violations"):
         assert divided[key] == alone[key]

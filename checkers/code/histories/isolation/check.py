@@ -32,7 +32,8 @@ _UNCOMMITTED = IsolationLevel.READ_UNCOMMITTED
 _COMMITTED = IsolationLevel.READ_COMMITTED
 _REPEATABLE = IsolationLevel.REPEATABLE_READ
 _SERIALIZABLE = IsolationLevel.SERIALIZABLE
-_EFFORT, _EFFORT_EACH = 1_000_000, 20
+_EFFORT = 1_000_000
+_EFFORT_EACH = 20
 _KEYS = 3
 
 
@@ -42,7 +43,9 @@ class IsolationCheck:
     def __init__(
         self, operations: Sequence[Operation], initial: Any, budget: HistoryBudget
     ) -> None:
-        self._operations, self._initial, self._budget = operations, initial, budget
+        self._operations = operations
+        self._initial = initial
+        self._budget = budget
         self._satisfied: set[IsolationLevel] = set()
         self._anomalies: list[Anomaly] = []
         self._is_shortest = True
@@ -61,7 +64,8 @@ class IsolationCheck:
         forbidden = [one for one in found if asked.level.implies(one.level)]
         verdict = Verdict.VIOLATED if forbidden else Verdict.HOLDS
         if not forbidden and asked.level not in self._satisfied:
-            verdict, reason = Verdict.INCONCLUSIVE, reason or self._unknown[asked.level]
+            verdict = Verdict.INCONCLUSIVE
+            reason = reason or self._unknown[asked.level]
         conflict = {one for anomaly in forbidden for one in anomaly.transactions}
         why = [one.sentence for one in forbidden if one.sentence]
         why += [fact for anomaly in forbidden for cycle in anomaly.cycles for fact in cycle.facts]
@@ -156,7 +160,8 @@ class IsolationCheck:
 
 
 def _wrong_reads(graph: InferredDependencies) -> list[Anomaly]:
-    among, counts = graph.transactions, graph.counts
+    among = graph.transactions
+    counts = graph.counts
     return [of_read(kind, read, counts[kind], among) for kind, read in graph.wrong.items()]
 
 

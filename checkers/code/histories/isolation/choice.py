@@ -141,7 +141,8 @@ def _with_prefix(
     search: Callable[[], HistoryResult],
 ) -> IsolationResult:
     """Add the longest linearizable prefix."""
-    history, size = found.history, len(found.history.lines)
+    history = found.history
+    size = len(found.history.lines)
 
     def is_wrong(last: int) -> bool:
         operations = before(history.operations, last + 1, budget)

@@ -48,7 +48,8 @@ class CycleSearch:
     def __init__(
         self, graph: InferredDependencies, budget: HistoryBudget, *, sessions: bool = False
     ) -> None:
-        self._graph, self._budget = graph, budget
+        self._graph = graph
+        self._budget = budget
         self.is_complete = graph.has_all_dependencies
         self._outgoing: list[dict[int, Dependency]] = [{} for _ in graph.incoming]
         """The strongest dependency from each transaction to each other."""
@@ -94,7 +95,8 @@ class CycleSearch:
 
     def _real_time(self) -> Iterator[tuple[int, int]]:
         """Edges through a chain of moments, which are the negative nodes."""
-        operations, committed = self._graph.transactions.operations, self._graph.committed
+        operations = self._graph.transactions.operations
+        committed = self._graph.committed
         moments = []
         for number, one in enumerate(operations):
             if committed[number]:
@@ -148,7 +150,8 @@ class CycleSearch:
         self, start: int, automaton: _Automaton, components: Mapping[int, int], most: int
     ) -> Cycle:
         """A shortest closed walk from a transaction, of at most so many dependencies."""
-        operations, component = self._graph.transactions.operations, components[start]
+        operations = self._graph.transactions.operations
+        component = components[start]
         called = operations[start].call if automaton is _BACK_IN_TIME else -1
         paths: dict[tuple[int, int], tuple[int, Dependency] | None] = {(start, 0): None}
         level = [(start, 0)]
@@ -166,7 +169,8 @@ class CycleSearch:
                 if last is not None:
                     walk = [last]
                     while (step := paths[node, state]) is not None:
-                        state, node = step[0], step[1].source
+                        state = step[0]
+                        node = step[1].source
                         walk.append(step[1])
                     return walk[::-1]
                 for target, one in self._outgoing[node].items() if length < most else ():

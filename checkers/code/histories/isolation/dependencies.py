@@ -8,7 +8,10 @@ from typing import Any, NamedTuple
 
 from .levels import AnomalyKind, IsolationLevel, weakest_implying
 
-WW, WR, RW, REAL_TIME = "ww", "wr", "rw", "real time"
+WW = "ww"
+WR = "wr"
+RW = "rw"
+REAL_TIME = "real time"
 PROCESS = "process"
 NOBODY = -1
 """The writer of a key's first value."""
@@ -85,10 +88,12 @@ def shortened(cycle: Cycle, places: Mapping[Any, Mapping[Any, int]]) -> Cycle:
 
     Who comes before one append also comes before those that have later `places` in its list.
     """
-    kind, path = kind_of(cycle), list(cycle)
+    kind = kind_of(cycle)
+    path = list(cycle)
     at = 0
     while at < len(path) > 2:
-        one, other = path[at - 1], path[at]
+        one = path[at - 1]
+        other = path[at]
         joins = one.kind == other.kind and one.kind in (REAL_TIME, PROCESS)
         is_listed = one.key in places
         if is_listed and one.kind in (WW, RW) and other.kind == WW and one.key == other.key:
@@ -109,7 +114,9 @@ def simple(walk: Cycle) -> Cycle:
 
     If the walk has no two read-write dependencies in a row, one of its cycles has none either.
     """
-    cycles, path, places = [], list[Dependency](), dict[int, int]()
+    cycles = []
+    path = list[Dependency]()
+    places = dict[int, int]()
     for one in walk:
         places[one.source] = len(path)
         path.append(one)

@@ -26,9 +26,11 @@ from .levels import AnomalyKind, IsolationLevel
 from .transactions import KeyWrites, NoDependencyGraph, Transactions
 
 _FAILED = "{T0} read key {key} as {0}, although {T1}, which wrote {1}, has failed"
-_MOST_PAIRS, _PAIRS_EACH = 100_000, 4
-"""Dependencies from the readers of a version to later writers: so many in all, and some more for
-each reader and writer. They only serve to find short cycles; `version_orders` needs none."""
+
+# Dependencies from the readers of a version to later writers: so many in all, and some more for
+# each reader and writer. They only serve to find short cycles; `version_orders` needs none.
+_MOST_PAIRS = 100_000
+_PAIRS_EACH = 4
 
 Read = tuple[int, Any, bool]
 """The transaction, what it read, and True if it had not yet written the key."""
@@ -57,7 +59,8 @@ class InferredDependencies:
 
     def __init__(self, transactions: Transactions, budget: HistoryBudget, *, dirty: bool) -> None:
         """Raises NoDependencyGraph, LimitReached."""
-        self.transactions, self._dirty = transactions, dirty
+        self.transactions = transactions
+        self._dirty = dirty
         self.committed = [one.outcome == "ok" for one in transactions.operations]
         self.incoming: list[list[Dependency]] = [[] for _ in self.committed]
         self.unordered: list[UnorderedVersions] = []
@@ -72,7 +75,8 @@ class InferredDependencies:
         self.counts = Counter[AnomalyKind]()
         self.hidden = Counter[Any]()
         """The number of writes to each key of which no read shows the version that they replace."""
-        self.has_seen_writes, self.has_all_dependencies = False, True
+        self.has_seen_writes = False
+        self.has_all_dependencies = True
         self._spare_pairs = _MOST_PAIRS
         self._reads: dict[Any, list[Read]] = defaultdict(list)
         for number in budget.each(range(sum(self.committed))):
@@ -105,7 +109,8 @@ class InferredDependencies:
 
     def _of_processes(self) -> None:
         """Note the order of each process. It is also real time where equal times hide that."""
-        operations, latest = self.transactions.operations, dict[Any, int]()
+        operations = self.transactions.operations
+        latest = dict[Any, int]()
         for number in sorted(range(len(operations)), key=lambda at: operations[at].call):
             one = operations[number]
             before = latest.get(one.process)
@@ -133,7 +138,8 @@ class InferredDependencies:
         """Keep the reads of an answered transaction that are possible at all."""
         own: dict[Any, list[Any]] = {}
         first: dict[Any, Any] = {}
-        keys, unwritten = self.transactions.keys, self.transactions.unwritten
+        keys = self.transactions.keys
+        unwritten = self.transactions.unwritten
         empty = unwritten if () in unwritten else EMPTY
         for f, key, value in self.transactions.steps[number]:
             if f not in READS:
@@ -165,7 +171,8 @@ class InferredDependencies:
         seen = whole
         if self.transactions.retried:
             seen = tuple(self._without_failed_attempts(number, key, read, whole, own))
-        writers, who = list(map(writes.writer.get, seen)), (number,)
+        writers = list(map(writes.writer.get, seen))
+        who = (number,)
         own = own if writes.is_list else own[-1:]
         if None in writers:
             text = "{T0} read key {key} as {0}, and nobody wrote {1} to it"
@@ -194,8 +201,11 @@ class InferredDependencies:
         self, number: int, key: Any, read: Any, seen: tuple[Any, ...], own: tuple[Any, ...]
     ) -> Iterator[Any]:
         """Report each value that a failed attempt wrote, and that its retry cannot explain."""
-        operations, retried = self.transactions.operations, self.transactions.retried
-        answered, times, taken = operations[number].answered, Counter(seen), Counter[Any]()
+        operations = self.transactions.operations
+        retried = self.transactions.retried
+        answered = operations[number].answered
+        times = Counter(seen)
+        taken = Counter[Any]()
         for at, value in enumerate(seen):
             attempts = retried.get((key, value), ())
             if taken[value] < len(attempts):
@@ -348,7 +358,8 @@ class InferredDependencies:
             left = waiting[one.writer]
             if left[0] != one.value:
                 text = "{T1} appended {2} to key {key} before {1}, but {T0} read it as {0}"
-                who, values = (witness, one.writer), (read, one.value, left[0])
+                who = (witness, one.writer)
+                values = (read, one.value, left[0])
                 at = read.index(one.value)
                 self._report(AnomalyKind.INCOMPATIBLE, text, who, key, *values, at=at)
             left.remove(one.value)

@@ -80,8 +80,10 @@ def level_named(name: str) -> IsolationLevel:
     return level
 
 
-_EVERY, _COMMITTED = IsolationLevel.READ_UNCOMMITTED, IsolationLevel.READ_COMMITTED
-_SNAPSHOT, _REPEATABLE = IsolationLevel.SNAPSHOT_ISOLATION, IsolationLevel.REPEATABLE_READ
+_EVERY = IsolationLevel.READ_UNCOMMITTED
+_COMMITTED = IsolationLevel.READ_COMMITTED
+_SNAPSHOT = IsolationLevel.SNAPSHOT_ISOLATION
+_REPEATABLE = IsolationLevel.REPEATABLE_READ
 
 
 class AnomalyKind(Enum):
@@ -106,4 +108,6 @@ class AnomalyKind(Enum):
     G2 = "G2", _REPEATABLE, "a cycle with two read-write dependencies in a row"
 
     def __init__(self, label: str, level: IsolationLevel, meaning: str) -> None:
-        self.label, self.level, self.meaning = label, level, meaning
+        self.label = label
+        self.level = level
+        self.meaning = meaning

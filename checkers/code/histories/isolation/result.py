@@ -185,7 +185,8 @@ def _drawn(cycle: AnomalyCycle, width: int) -> Iterator[str]:
         yield from _wrapped("    ", "    ", cycle.condition, width)
     size = max(len(edge.kind) for edge in cycle.edges)
     for edge in cycle.edges:
-        is_first, is_last = edge is cycle.edges[0], edge is cycle.edges[-1]
+        is_first = edge is cycle.edges[0]
+        is_last = edge is cycle.edges[-1]
         yield f"    {'┌─▶' if is_first else '│  '} T{edge.source + 1}"
         first, other = ("└───┘", "     ") if is_last else ("│   ▼", "│    ")
         lead = f"    {first}  {edge.kind:<{size}}  "

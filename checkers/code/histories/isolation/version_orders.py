@@ -80,7 +80,8 @@ class VersionOrderSearch:
         self, graph: InferredDependencies, level: IsolationLevel, *, writes_in_time: bool = False
     ) -> None:
         self._writes_in_time = writes_in_time
-        self._graph, self._operations = graph, graph.transactions.operations
+        self._graph = graph
+        self._operations = graph.transactions.operations
         self._width = level.events_each
         self._sessions = graph.sessions if level.is_session_level else {}
         self._real_time = level is IsolationLevel.STRICT_SERIALIZABLE
@@ -101,7 +102,8 @@ class VersionOrderSearch:
 
     def run(self, effort: int, budget: HistoryBudget) -> OrderOfVersions:
         """Search, until `effort` events have been visited. Raises LimitReached."""
-        hard, committed = Counter[Any](), self._graph.committed
+        hard = Counter[Any]()
+        committed = self._graph.committed
         while self._next < len(committed):
             commit = (self._next + 1) * self._width - 1
             if not committed[self._next] or self._place[commit] >= 0:
@@ -119,7 +121,9 @@ class VersionOrderSearch:
 
     def _place_with_needs(self, root: int) -> list[_Need]:
         """Place an event after all that it needs, or return the needs that form a cycle."""
-        stack, path, depth = [(root, self._needs(root))], list[_Need](), {root: 0}
+        stack = [(root, self._needs(root))]
+        path = list[_Need]()
+        depth = {root: 0}
         while stack:
             self._steps += 1
             event, needs = stack[-1]
@@ -137,9 +141,11 @@ class VersionOrderSearch:
 
     def _needs(self, event: int) -> Iterator[_Need]:
         """The events that have yet to be placed before this one. Each is placed before the next."""
-        width, place = self._width, self._place
+        width = self._width
+        place = self._place
         number, part = divmod(event, width)
-        starts, commits = part == 0, part == width - 1
+        starts = part == 0
+        commits = part == width - 1
         if not starts and place[event - 1] < 0:
             yield event - 1, None, None
         # Of all that is not placed, the transaction `_next` has the first answer.
@@ -172,8 +178,12 @@ class VersionOrderSearch:
         self, pair: _Pair, reason: _Order | _Pair, starts: bool, commits: bool
     ) -> Iterator[_Need]:
         """The needs of the writer of a pair's second version."""
-        (one, later), width, place = pair, self._width, self._place
-        key, target, unordered = one.key, later.writer, self._keys[one.key]
+        one, later = pair
+        width = self._width
+        place = self._place
+        key = one.key
+        target = later.writer
+        unordered = self._keys[one.key]
         is_known = one is unordered.first
         why, assumed = (None, None) if is_known else (reason, (one.value, later.value))
         self._steps += len(one.readers) // 8
@@ -226,14 +236,17 @@ class VersionOrderSearch:
     def _take_back(self) -> None:
         event = self._events.pop()
         number, part = divmod(event, self._width)
-        self._place[event], self._next = -1, min(self._next, number)
+        self._place[event] = -1
+        self._next = min(self._next, number)
         for version in () if part else self._writes.get(number, ()):
             self._latest[version.key] = self._replaced[version]
 
 
 def _proof(cycle: Cycle, uses: Sequence[_Order]) -> list[Cycle]:
     """A cycle, and those that rule out the opposite of each order in it."""
-    cycles, waiting, seen = [cycle], list(uses), set(uses)
+    cycles = [cycle]
+    waiting = list(uses)
+    seen = set(uses)
     for order in waiting:
         cycles += [order.cycle] if order.cycle else []
         waiting += [one for one in order.uses if one not in seen]

@@ -25,7 +25,8 @@ def rows_of(states: bytes, words: int) -> Rows:
 
 def states_found_by(search: BreadthFirstSearch) -> Rows:
     """The states that a search has found, level by level."""
-    words, start = search.functions.words, 0
+    words = search.functions.words
+    start = 0
     rows = np.empty((sum(search.space.levels), words), np.uint64)
     for states in search.space.every_state():
         part = rows_of(states, words)
@@ -61,9 +62,12 @@ class StateExpander:
         trap = ctypes.c_int64(0)
         on_trap = ctypes.addressof(trap)
         parts: list[Rows] = []
-        out, filled = self._buffer(), 0
+        out = self._buffer()
+        filled = 0
         # Addresses once, not for every state: numpy takes longer over one than the step itself.
-        state, taken, start = given.ctypes.data, counts.ctypes.data, out.ctypes.data
+        state = given.ctypes.data
+        taken = counts.ctypes.data
+        start = out.ctypes.data
         for index in range(len(rows)):
             while True:
                 place = start + 8 * words * filled
@@ -73,7 +77,8 @@ class StateExpander:
                 counts[index] = 0
                 parts.append(out[:filled])
                 self._capacity *= 1 if filled else 4
-                out, filled = self._buffer(), 0
+                out = self._buffer()
+                filled = 0
                 start = out.ctypes.data
             filled += count
             most -= count

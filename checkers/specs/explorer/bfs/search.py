@@ -276,9 +276,11 @@ class BreadthFirstSearch:
                 while reason is None:
                     reason = self._check_limits() or self._advance()
             except MemoryError as error:
-                reason, self.failure = SearchEnd.MEMORY, str(error)
+                reason = SearchEnd.MEMORY
+                self.failure = str(error)
             except StateStoreError as error:
-                reason, self.failure = SearchEnd.STORE, str(error)
+                reason = SearchEnd.STORE
+                self.failure = str(error)
             if reason not in (SearchEnd.FOUND, SearchEnd.RECODE):
                 self._save()
         if reason is SearchEnd.COMPLETE and checkpoint and checkpoint.interrupted:
@@ -305,7 +307,8 @@ class BreadthFirstSearch:
         finally:
             self.figures.depth = len(self.space.levels)
         if self.figures.depth < _DEEP:
-            expanded, counts = sum(self.space.levels[:-1]), self.space.counters().coverage
+            expanded = sum(self.space.levels[:-1])
+            counts = self.space.counters().coverage
             self.uncounted |= {number: expanded for number, one in enumerate(counts) if not one}
         if outcome in (ExpandStatus.DONE, ExpandStatus.LEVEL):
             # Where no state was found, no level has begun: steps lead to states that were known.
@@ -376,7 +379,8 @@ class BreadthFirstSearch:
         """Put in the levels of the checkpoint."""
         assert self._checkpoint is not None
         notes = self._checkpoint.restore(self.space, self.functions)
-        self._initial, self._earlier = notes["initial"], notes["seconds"]
+        self._initial = notes["initial"]
+        self._earlier = notes["seconds"]
         for kind, number, level, before, after in notes["witnesses"]:
             hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))
             (self.step_witnesses if hit.kind is HitKind.STEP else self.witnesses)[number] = hit
@@ -392,7 +396,8 @@ class BreadthFirstSearch:
         """Put in the closed levels of another search."""
         assert other.closed is not None
         depth, counters, self.uncounted = other.closed
-        self._initial, self._earlier = other._initial, other._earlier
+        self._initial = other._initial
+        self._earlier = other._earlier
         with closing(other):
             other.space.rest(other.budget // 2)
             sizes = other.space.levels[:depth]
@@ -525,8 +530,10 @@ class BreadthFirstSearch:
         self.space.look_for(masks | {c.STEPS_WANTED: self.goals.steps & ~steps})
 
     def _count(self) -> None:
-        figures, counters = self.figures, self.space.counters()
-        figures.distinct, figures.cut = self.space.distinct(), counters.cut
+        figures = self.figures
+        counters = self.space.counters()
+        figures.distinct = self.space.distinct()
+        figures.cut = counters.cut
         figures.coverage = list(counters.coverage[: self.functions.actions])
         figures.left_out = list(counters.coverage[self.functions.actions :])
         figures.generated = self._initial + sum(figures.coverage)

@@ -68,7 +68,8 @@ class RayShardHosts:
             except ActorLostError:
                 ray.kill(handle)
                 self.handles[number] = self._places[number] = None
-        machines, taken = self._machines(), Counter(self._places)
+        machines = self._machines()
+        taken = Counter(self._places)
         for number in (n for n, handle in enumerate(self.handles) if handle is None):
             place = self._places[number] = min(machines, key=lambda one: taken[one] / one.cores)
             taken[place] += 1

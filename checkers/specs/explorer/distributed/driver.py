@@ -52,7 +52,8 @@ class DistributedStateStore:
         """`workers` and `memory` are those of each part, if not all that its machine offers."""
         self.levels: list[int] = []
         self.parts = team.size
-        self._team, self._program = team, program
+        self._team = team
+        self._program = program
         self._given = workers, memory
         self._shares: list[list[int]] = []  # of the parts in each level
         self._disk = SpillFile(folder or spill_folder())
@@ -82,7 +83,9 @@ class DistributedStateStore:
                 return work()
             except ActorLostError:
                 self._losses += 1
-                self._sent, self._reports, self._is_ready = self.exchanged(), [], False
+                self._sent = self.exchanged()
+                self._reports = []
+                self._is_ready = False
                 note = "note: a worker of the cluster was lost; going on from depth %d"
                 logging.getLogger("quorate").warning(note, len(self.levels))
         depth = len(self.levels)
@@ -106,13 +109,15 @@ class DistributedStateStore:
         self._is_ready = True
 
     def _send_records(self) -> None:
-        batches, size = [list[SavedStateBlock]() for _ in range(self.parts)], 0
+        batches = [list[SavedStateBlock]() for _ in range(self.parts)]
+        size = 0
         for number, record in enumerate(self._read(0), 1):
             batches[record.part].append(record)
             size += len(record.data)
             if size > _BATCH or number == len(self._log):
                 self._team.call("call", [("take_in", batch) for batch in batches])
-                batches, size = [[] for _ in range(self.parts)], 0
+                batches = [[] for _ in range(self.parts)]
+                size = 0
 
     def _read(self, start: int) -> Iterator[SavedStateBlock]:
         return (one._replace(data=self._disk.read(*place)) for one, *place in self._log[start:])
@@ -146,8 +151,11 @@ class DistributedStateStore:
         levels = cut_at_levels(sizes, states, self._program.functions.words)
         for places in [[(disk.append(one), len(one)) for one in level] for level in levels]:
             self._surely(partial(self._adopt_level, disk, places))
-        self._closed, self._found = counters, {}
-        self._sent, self._reports, self._is_ready = self.exchanged(), [], False
+        self._closed = counters
+        self._found = {}
+        self._sent = self.exchanged()
+        self._reports = []
+        self._is_ready = False
 
     def _adopt_level(self, disk: SpillFile, places: Sequence[tuple[int, int]]) -> None:
         for place in places:
@@ -171,7 +179,8 @@ class DistributedStateStore:
         self._found = least_candidates([self._found, *self._all("end_level", close=any(shares))])
         if any(shares):
             self._write(self._unsaved())
-            self._closed, self._losses = self.counters(), 0
+            self._closed = self.counters()
+            self._losses = 0
             self._reports = [one._replace(fresh=0, frontier=one.fresh) for one in self._reports]
             self._shares.append(shares)
             self.levels.append(sum(shares))
@@ -188,11 +197,13 @@ class DistributedStateStore:
                 self._reports = self._team.exchange(expand=False)
                 self._end_level()
         except (ActorLostError, MemoryError, StateStoreError):  # these may be why it is cut short
-            self._is_ready, self._reports = False, []
+            self._is_ready = False
+            self._reports = []
 
     def findings(self) -> Candidates:
         """See `StateStore`."""
-        found, self._found = self._found, {}
+        found = self._found
+        self._found = {}
         return found
 
     # Figures
@@ -203,7 +214,8 @@ class DistributedStateStore:
         if closed or not every:
             return self._closed
         coverage = [sum(counts) for counts in zip(*(one.coverage for one in every), strict=True)]
-        cut, successors = sum(one.cut for one in every), max(one.successors for one in every)
+        cut = sum(one.cut for one in every)
+        successors = max(one.successors for one in every)
         return ExpandCounters(coverage, cut, successors)
 
     def distinct(self) -> int:
@@ -249,7 +261,8 @@ class DistributedStateStore:
         sizes = [share for shares in self._shares for share in shares]
         starts = list(accumulate(sizes, initial=0))
         own = [list(accumulate(sizes[part :: self.parts], initial=0)) for part in range(self.parts)]
-        asked, order = [list[int]() for _ in own], []
+        asked = [list[int]() for _ in own]
+        order = []
         for number in numbers:
             level, part = divmod(at := bisect_right(starts, number) - 1, self.parts)
             order.append((part, size * len(asked[part])))
@@ -259,7 +272,8 @@ class DistributedStateStore:
 
     def every_state(self) -> Iterator[bytes]:
         """See `StateStore`."""
-        step, starts = _BATCH // (64 * self._program.functions.words) + 1, [0] * self.parts
+        step = _BATCH // (64 * self._program.functions.words) + 1
+        starts = [0] * self.parts
         for shares in self._shares:
             for part, share in enumerate(shares):
                 end = starts[part] + share
@@ -290,6 +304,7 @@ class DistributedStateStore:
             elif record.kind is SavedRecordKind.SHAPE:
                 for level in shares:
                     level[record.part] = 0
-        self._shares, self._closed = shares, counters
+        self._shares = shares
+        self._closed = counters
         self.levels += map(sum, shares)
         return [SavedCounts(nodes=len(self._log))] * self.parts

@@ -77,12 +77,14 @@ class StateShard(LocalStateStore):
     def __init__(
         self, program: PortableLlvmCode, number: int, parts: int, workers: int, memory: int
     ) -> None:
-        self._program, self._code = program, list[object]()
+        self._program = program
+        self._code = list[object]()
         # The other half is for states on their way.
         allowed = memory_budget(workers, memory) // 2
         super().__init__(program.compiled(QUICK, self._code), workers, allowed)
         self._reorganizer.may_unpack = False  # only runs can take the states that arrive
-        self._number, self._parts = number, parts
+        self._number = number
+        self._parts = parts
         self._parcels: list[Parcel] = [[] for _ in range(parts)]
         self._saved = [SavedCounts()] * parts
         self._unsaved: Iterator[SavedStateBlock] = iter(())
@@ -106,7 +108,8 @@ class StateShard(LocalStateStore):
         if (self._is_done or not expand) and self._table.count():
             self._shrink(None)
         self._worked += deadline.elapsed
-        parcels, self._parcels = self._parcels, [[] for _ in range(self._parts)]
+        parcels = self._parcels
+        self._parcels = [[] for _ in range(self._parts)]
         away = (parcel for part, parcel in enumerate(parcels) if part != self._number)
         self._sent += sum(len(data) for parcel in away for _, data in parcel)
         return parcels
@@ -128,14 +131,17 @@ class StateShard(LocalStateStore):
         return None
 
     def _divide(self, worker: SearchWorker, keys: KeyArray) -> list[Parcel]:
-        route, words = self._stored.sorter.kernels["route"], self._pool.functions.words
+        route = self._stored.sorter.kernels["route"]
+        words = self._pool.functions.words
         parcels: list[Parcel] = [[] for _ in range(self._parts)]
         visible = words - self._pool.functions.hidden_words
-        compress, step = zstandard.ZstdCompressor(1).compress, _PIECE // (8 * words) + 1
+        compress = zstandard.ZstdCompressor(1).compress
+        step = _PIECE // (8 * words) + 1
         for first in range(0, keys.size, step):
             count = min(step, keys.size - first)
             states = self._stored.rows(KeyArray(keys.address + 8 * first, count), worker)
-            places, divided = AlignedBuffer(self._parts), ctypes.create_string_buffer(len(states))
+            places = AlignedBuffer(self._parts)
+            divided = ctypes.create_string_buffer(len(states))
             arguments = address_of(states), count, words, visible, self._parts, places.address
             route(*arguments, 0)
             starts = list(accumulate(places.words, initial=0))
@@ -151,7 +157,8 @@ class StateShard(LocalStateStore):
         """Add the new ones of the states that the parts have sent to the open level."""
         pieces = [piece for parcel in parcels for piece in parcel][::-1]
         while pieces:
-            batch, count = Parcel(), 0
+            batch = Parcel()
+            count = 0
             while pieces and (not batch or count + pieces[-1][0] <= self._table.most):
                 batch.append(pieces.pop())
                 count += batch[-1][0]
@@ -162,7 +169,8 @@ class StateShard(LocalStateStore):
         return ShardReport(self._is_done, self._stored.open_count(), self.frontier(), *figures)
 
     def _add(self, pieces: Parcel, count: int) -> None:
-        keys, scratch = reserve_region(8 * count), reserve_region(scratch_for(count, self._pool))
+        keys = reserve_region(8 * count)
+        scratch = reserve_region(scratch_for(count, self._pool))
         starts = accumulate((size for size, _ in pieces), initial=0)
         todo = [
             (KeyArray(keys.address + 8 * at, n), data)
@@ -176,7 +184,8 @@ class StateShard(LocalStateStore):
 
     def _encode(self, pieces: list[tuple[KeyArray, bytes]]) -> list[list[tuple[KeyArray, bytes]]]:
         """Write the keys of pieces. Returns, by worker, those that the tree had no room for."""
-        tree, workers = self._stored.tree, len(self._pool.workers)
+        tree = self._stored.tree
+        workers = len(self._pool.workers)
 
         def encode(worker: SearchWorker) -> list[tuple[KeyArray, bytes]]:
             own = pieces[worker.number :: workers]
@@ -194,7 +203,8 @@ class StateShard(LocalStateStore):
         """Take the findings, and close the level if any part has states in it."""
         if close:
             self._close_level()
-            self._is_done, self._just_closed = False, True
+            self._is_done = False
+            self._just_closed = True
             self._unsaved = self._stored.records(self._number, self._saved)
         return self.findings()
 

@@ -136,5 +136,6 @@ def answer(function: str) -> None:
 
 def _whole(said: bytes) -> bytes | None:
     """The answer in what a process has written; None where some is missing: a disk was full."""
-    digest, found = said[:32], said[32:]
+    digest = said[:32]
+    found = said[32:]
     return found if hashlib.sha256(found).digest() == digest else None

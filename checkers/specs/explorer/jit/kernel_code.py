@@ -157,7 +157,8 @@ def _bitcode(family: str) -> bytes:
 def _object_code(level: int, bitcode: bytes) -> bytes:
     machine = target_machine(level)
     module = llvm.parse_bitcode(bitcode)
-    module.triple, module.data_layout = machine.triple, str(machine.target_data)
+    module.triple = machine.triple
+    module.data_layout = str(machine.target_data)
     return bytes(machine.emit_object(module))
 
 

@@ -297,7 +297,8 @@ def module_text(
     compared: ComparedUnits = NOTHING_COMPARED,
 ) -> LlvmModuleText:
     """Write the LLVM IR of a spec."""
-    module, traps = LlvmModule(), TrapTable(sites)
+    module = LlvmModule()
+    traps = TrapTable(sites)
     functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient, compared)
     functions.write_all(subsets)
     return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
@@ -341,7 +342,8 @@ class _CompilationInput:
         kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
         facts = _facts(ir, wanted, layout) + kinds + repr(sites) + repr(compared)
         layout = layout or StateLayout.of_spec(ir)
-        universe, folder = universe or Universe.of(ir), folder or cache_directory()
+        universe = universe or Universe.of(ir)
+        folder = folder or cache_directory()
         return cls(
             ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, compared, facts
         )

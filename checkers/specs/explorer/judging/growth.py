@@ -65,7 +65,8 @@ class UnboundedGrowthMonitor:
         self._measures = measures
         self._next_check = CHECK_AFTER
         functions = search.functions
-        each, budget = 8 * functions.words, search.budget
+        each = 8 * functions.words
+        budget = search.budget
         unpacked = max(each, 8 * sum(cells(one.type) for one in _unbounded(compiled)))
         self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (unpacked + 16))
         self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf

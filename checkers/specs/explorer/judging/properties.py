@@ -79,8 +79,10 @@ class PropertyJudge:
             verdicts.holds_if("deadlock", complete)
 
     def _decide_witness(self, item: Property, whole: bool) -> None:
-        name, verdicts = item.name, self.verdicts
-        native, search = self.compiled.native, self.search
+        name = item.name
+        verdicts = self.verdicts
+        native = self.compiled.native
+        search = self.search
         if item.kind.of_steps:
             finding = search.step_witnesses.get(native.step_names.index(name))
         else:

@@ -179,7 +179,8 @@ def _left_out(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, 
 def _omissions(
     compiled: CompiledCheck, search: BreadthFirstSearch, left_out: dict[str, int]
 ) -> Iterator[Omission]:
-    ir, skipped = compiled.instance.ir, bool(search.figures.skipped)
+    ir = compiled.instance.ir
+    skipped = bool(search.figures.skipped)
     asked = names_of(compiled.properties, compiled.refinements)
     left = [name for name in names_of(ir.properties, ir.refinements) if name not in asked]
     yield from OmissionKind.UNASKED_PROPERTY.each(left)

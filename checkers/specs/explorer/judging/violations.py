@@ -80,7 +80,8 @@ class ViolationReporter:
 
     def confirm(self, finding: SearchHit) -> None:
         """Report a finding as it is. Raises InternalDisagreement where its trace shows another."""
-        compiled, witness = self.compiled, self.witness
+        compiled = self.compiled
+        witness = self.witness
         match finding.kind:
             case HitKind.PREDICATE:
                 item = compiled.predicate(finding.number)

@@ -28,7 +28,8 @@ def prepare(filter_):  # type: ignore[no-untyped-def]
 @njit
 def _place(state, words, bits):  # type: ignore[no-untyped-def]
     """The place of a state. Unlike in a good hash, the products do not wait for each other."""
-    total, factor = uint64(0), uint64(_FACTOR)
+    total = uint64(0)
+    factor = uint64(_FACTOR)
     for i in range(words):
         total += load(state, i) * factor
         factor += uint64(_NEXT)

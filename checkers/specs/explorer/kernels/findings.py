@@ -72,9 +72,12 @@ def evaluate(ctl, state):  # type: ignore[no-untyped-def]
     function = peek(ctl, c.PREDICATES)
     if function == 0:
         return
-    words, last = peek(ctl, c.WORDS), peek(ctl, c.LAST_STATE)
-    always, sometimes = peek(ctl, c.ALWAYS_MASK), peek(ctl, c.SOMETIMES_MASK)
-    known, stale = peek(ctl, c.LAST_HELD), peek(ctl, c.LAST_STALE)
+    words = peek(ctl, c.WORDS)
+    last = peek(ctl, c.LAST_STATE)
+    always = peek(ctl, c.ALWAYS_MASK)
+    sometimes = peek(ctl, c.SOMETIMES_MASK)
+    known = peek(ctl, c.LAST_HELD)
+    stale = peek(ctl, c.LAST_STALE)
     held = call6(function, state, last, known, stale, always | sometimes, ctl + 8 * c.TRAP)
     poke(ctl, c.LAST_HELD, held)
     poke(ctl, c.LAST_STALE, peek(ctl, c.TRAP))

@@ -45,9 +45,12 @@ def _tag(hashed, tags):  # type: ignore[no-untyped-def]
 @njit
 def line_up(ctl, states, count):  # type: ignore[no-untyped-def]
     """Put consecutive states behind those of the batch, and ask for their buckets."""
-    words, first = peek(ctl, c.WORDS), peek(ctl, c.FILL)
-    table, buckets = peek(ctl, c.TABLE), peek(ctl, c.BUCKETS)
-    listed, hashes = peek(ctl, c.HELD_LIST), peek(ctl, c.HASHES)
+    words = peek(ctl, c.WORDS)
+    first = peek(ctl, c.FILL)
+    table = peek(ctl, c.TABLE)
+    buckets = peek(ctl, c.BUCKETS)
+    listed = peek(ctl, c.HELD_LIST)
+    hashes = peek(ctl, c.HASHES)
     for k in range(first, first + count):
         hashed = hash_words(states, words)
         prefetch(table, 8 * high_product(hashed, buckets))
@@ -60,8 +63,12 @@ def line_up(ctl, states, count):  # type: ignore[no-untyped-def]
 @njit
 def _announce(ctl):  # type: ignore[no-untyped-def]
     """Ask for the rows that the states of the batch will be compared with."""
-    words, rows, tags = peek(ctl, c.WORDS), peek(ctl, c.ROWS), peek(ctl, c.ROW_TAGS)
-    table, buckets, hashes = peek(ctl, c.TABLE), peek(ctl, c.BUCKETS), peek(ctl, c.HASHES)
+    words = peek(ctl, c.WORDS)
+    rows = peek(ctl, c.ROWS)
+    tags = peek(ctl, c.ROW_TAGS)
+    table = peek(ctl, c.TABLE)
+    buckets = peek(ctl, c.BUCKETS)
+    hashes = peek(ctl, c.HASHES)
     for k in range(peek(ctl, c.PENDING), peek(ctl, c.FILL)):
         bucket = high_product(load(hashes, k), buckets)
         found = tagged_and_free(table, bucket, tags, _tag(load(hashes, k), tags))
@@ -99,13 +106,23 @@ def _claim(table, slot, entry, shared):  # type: ignore[no-untyped-def]
 def insert_rows(ctl):  # type: ignore[no-untyped-def]
     """Add the states of the batch that are new, which empties it. DONE or TABLE_FULL."""
     _announce(ctl)
-    words, rows, tags = peek(ctl, c.WORDS), peek(ctl, c.ROWS), peek(ctl, c.ROW_TAGS)
-    table, buckets, hashes = peek(ctl, c.TABLE), peek(ctl, c.BUCKETS), peek(ctl, c.HASHES)
-    listed, arena, shared = peek(ctl, c.HELD_LIST), peek(ctl, c.ARENA), peek(ctl, c.WORKERS) > 1
-    count, limit, row = peek(ctl, c.COUNT), peek(ctl, c.LIMIT), peek(ctl, c.NEXT_ROW)
-    k, fill = peek(ctl, c.PENDING), peek(ctl, c.FILL)
+    words = peek(ctl, c.WORDS)
+    rows = peek(ctl, c.ROWS)
+    tags = peek(ctl, c.ROW_TAGS)
+    table = peek(ctl, c.TABLE)
+    buckets = peek(ctl, c.BUCKETS)
+    hashes = peek(ctl, c.HASHES)
+    listed = peek(ctl, c.HELD_LIST)
+    arena = peek(ctl, c.ARENA)
+    shared = peek(ctl, c.WORKERS) > 1
+    count = peek(ctl, c.COUNT)
+    limit = peek(ctl, c.LIMIT)
+    row = peek(ctl, c.NEXT_ROW)
+    k = peek(ctl, c.PENDING)
+    fill = peek(ctl, c.FILL)
     while k < fill:
-        state, hashed = peek(listed, k), load(hashes, k)
+        state = peek(listed, k)
+        hashed = load(hashes, k)
         slot = _free_slot(table, buckets, tags, rows, words, state, hashed)
         if slot != _KNOWN:
             if count >= limit:
@@ -134,14 +151,20 @@ def insert_rows(ctl):  # type: ignore[no-untyped-def]
 @njit
 def enter_rows(ctl):  # type: ignore[no-untyped-def]
     """Enter the rows of this worker's arena into a new table."""
-    words, rows, tags = peek(ctl, c.WORDS), peek(ctl, c.ROWS), peek(ctl, c.ROW_TAGS)
-    table, buckets, shared = peek(ctl, c.TABLE), peek(ctl, c.BUCKETS), peek(ctl, c.WORKERS) > 1
-    arena, count = peek(ctl, c.ARENA), peek(ctl, c.COUNT)
+    words = peek(ctl, c.WORDS)
+    rows = peek(ctl, c.ROWS)
+    tags = peek(ctl, c.ROW_TAGS)
+    table = peek(ctl, c.TABLE)
+    buckets = peek(ctl, c.BUCKETS)
+    shared = peek(ctl, c.WORKERS) > 1
+    arena = peek(ctl, c.ARENA)
+    count = peek(ctl, c.COUNT)
     for k in range(count):
         soon = rows + 8 * words * peek(arena, min(k + c.AHEAD, count - 1))
         prefetch(table, 8 * high_product(hash_words(soon, words), buckets))
         hashed = hash_words(rows + 8 * words * peek(arena, k), words)
-        bucket, entry = high_product(hashed, buckets), _tag(hashed, tags) | peek(arena, k)
+        bucket = high_product(hashed, buckets)
+        entry = _tag(hashed, tags) | peek(arena, k)
         while True:
             free = tagged_and_free(table, bucket, tags, 0) >> _SLOTS
             if free == 0:

@@ -58,7 +58,8 @@ def _is_stuck(ctl, state):  # type: ignore[no-untyped-def]
 @njit
 def _take_back(ctl, state, limit):  # type: ignore[no-untyped-def]
     """Undo the counting of an expansion that found too little room, by repeating it on its own."""
-    coverage, spare = peek(ctl, c.COVERAGE), peek(ctl, c.SPARE_COVERAGE)
+    coverage = peek(ctl, c.COVERAGE)
+    spare = peek(ctl, c.SPARE_COVERAGE)
     for k in range(peek(ctl, c.COUNTERS)):
         poke(spare, k, 0)
     poke(ctl, c.TRAP, 0)
@@ -122,7 +123,8 @@ def _make_passes(wide: bool) -> Any:
             return key
         if peek(ctl, c.ROWS) != 0:
             return peek(ctl, c.ROWS) + 8 * peek(ctl, c.WORDS) * peek(key, 0)
-        later, sooner = min(key + 16 * _SOON, end - 8), min(key + 8 * _SOON, end - 8)
+        later = min(key + 16 * _SOON, end - 8)
+        sooner = min(key + 8 * _SOON, end - 8)
         announce(peek(ctl, c.TREE), load(later, 0), load(sooner, 0))
         return decode(peek(ctl, c.TREE), load(key, 0))
 
@@ -137,7 +139,8 @@ def _make_passes(wide: bool) -> Any:
     @njit
     def predecessor(ctl, keys, count):  # type: ignore[no-untyped-def]
         """Note the least state of keys that has TARGET, another state, among its successors."""
-        words, best = peek(ctl, c.WORDS), peek(ctl, c.FOUND_BEFORE)
+        words = peek(ctl, c.WORDS)
+        best = peek(ctl, c.FOUND_BEFORE)
         limit = peek(ctl, c.RAW_LIMIT) + c.LEAVE_OUT
         for position in range(count):
             state = state_at(ctl, keys + 8 * position, keys + 8 * count)
@@ -173,11 +176,13 @@ def _line_up_held(ctl):  # type: ignore[no-untyped-def]
 @njit
 def _gather_rows(ctl, state, count):  # type: ignore[no-untyped-def]
     """Keep the successors of a flat state for the batch, which is added once it is full."""
-    raw, words = peek(ctl, c.RAW), peek(ctl, c.WORDS)
+    raw = peek(ctl, c.RAW)
+    words = peek(ctl, c.WORDS)
     if _is_direct(ctl):
         line_up(ctl, raw, count)  # the table is as quick as a filter
     else:
-        filter_, bits = peek(ctl, c.FILTER), peek(ctl, c.FILTER_BITS)
+        filter_ = peek(ctl, c.FILTER)
+        bits = peek(ctl, c.FILTER_BITS)
         poke(ctl, c.HELD, sift(filter_, bits, raw, count, state, words, spare_list(ctl)))
         _line_up_held(ctl)
     poke(ctl, c.RAW, raw + 8 * words * count)
@@ -239,14 +244,20 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
     def expand_chunks(ctl):  # type: ignore[no-untyped-def]
         """Expand states, as many as are left to this call. A status."""
         words = peek(ctl, c.WORDS) if wide else 1
-        raw, hashes = peek(ctl, c.RAW), peek(ctl, c.HASHES)
-        function, coverage = peek(ctl, c.EXPAND), peek(ctl, c.COVERAGE)
-        filter_, bits = peek(ctl, c.FILTER), peek(ctl, c.FILTER_BITS)
-        steps, direct = _looked_for(ctl), not wide and _is_direct(ctl)
+        raw = peek(ctl, c.RAW)
+        hashes = peek(ctl, c.HASHES)
+        function = peek(ctl, c.EXPAND)
+        coverage = peek(ctl, c.COVERAGE)
+        filter_ = peek(ctl, c.FILTER)
+        bits = peek(ctl, c.FILTER_BITS)
+        steps = _looked_for(ctl)
+        direct = not wide and _is_direct(ctl)
         # A step back to the same state leads nowhere new; only properties of steps look at it.
         limit = peek(ctl, c.RAW_LIMIT)
         limit += 0 if peek(ctl, c.STEP_MASK) | peek(ctl, c.DEADLOCK) != 0 else c.LEAVE_OUT
-        left, cursor, last = peek(ctl, c.LEFT), peek(ctl, c.CURSOR), peek(ctl, c.LAST)
+        left = peek(ctl, c.LEFT)
+        cursor = peek(ctl, c.CURSOR)
+        last = peek(ctl, c.LAST)
         status = c.DONE
         while status == c.DONE:
             if left <= 0 or (cursor == last and paused(ctl)):
@@ -255,7 +266,8 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
             if cursor == last:
                 if not next_chunk(ctl):
                     break
-                cursor, last = peek(ctl, c.CURSOR), peek(ctl, c.LAST)
+                cursor = peek(ctl, c.CURSOR)
+                last = peek(ctl, c.LAST)
             state = state_at(ctl, cursor, last)
             count = call5(function, state, raw, limit, coverage, ctl + 8 * c.TRAP)
             if count < 0:

@@ -46,7 +46,8 @@ def _change_at(changes, change):  # type: ignore[no-untyped-def]
 @njit
 def _right_changes(ctl, value):  # type: ignore[no-untyped-def]
     """The address of the changes that are known to be right for a value; it makes place for it."""
-    cache, line = peek(ctl, c.RIGHT_STEPS), _place(value, peek(ctl, c.RIGHT_BITS))
+    cache = peek(ctl, c.RIGHT_STEPS)
+    line = _place(value, peek(ctl, c.RIGHT_BITS))
     found = matches(cache, line, value) & ((1 << _WAYS) - 1)
     entries = cache + 64 * line
     if found != 0:
@@ -61,13 +62,17 @@ def _right_changes(ctl, value):  # type: ignore[no-untyped-def]
 @njit
 def _unknown(ctl, state, count, listed):  # type: ignore[no-untyped-def]
     """List the successors in RAW to which the step is not known to be right. Returns how many."""
-    raw, size = peek(ctl, c.RAW), 8 * peek(ctl, c.WORDS)
-    word, mask, changes = peek(ctl, c.READ_WORD), load(ctl, c.READ_MASK), peek(ctl, c.CHANGES)
+    raw = peek(ctl, c.RAW)
+    size = 8 * peek(ctl, c.WORDS)
+    word = peek(ctl, c.READ_WORD)
+    mask = load(ctl, c.READ_MASK)
+    changes = peek(ctl, c.CHANGES)
     if mask == uint64(0):
         for k in range(count):
             poke(listed, k, raw + size * k)
         return count
-    before, found = load(state, word), 0
+    before = load(state, word)
+    found = 0
     right = peek(_right_changes(ctl, before & mask), 0)
     for k in range(count):
         bit = peek(_change_at(changes, (load(raw + size * k, word) ^ before) & mask), 1)
@@ -78,7 +83,8 @@ def _unknown(ctl, state, count, listed):  # type: ignore[no-untyped-def]
 
 @njit
 def _remember(ctl, state, listed, count):  # type: ignore[no-untyped-def]
-    word, mask = peek(ctl, c.READ_WORD), load(ctl, c.READ_MASK)
+    word = peek(ctl, c.READ_WORD)
+    mask = load(ctl, c.READ_MASK)
     right = _right_changes(ctl, load(state, word) & mask)
     for k in range(count):
         change = (load(peek(listed, k), word) ^ load(state, word)) & mask
@@ -123,9 +129,12 @@ def _trapped(ctl, before, after):  # type: ignore[no-untyped-def]
 @njit
 def _properties(ctl, state, listed, count):  # type: ignore[no-untyped-def]
     """True if the step properties find nothing in the steps to some states."""
-    function, wanted, trap = peek(ctl, c.STEPS), peek(ctl, c.STEPS_WANTED), ctl + 8 * c.TRAP
+    function = peek(ctl, c.STEPS)
+    wanted = peek(ctl, c.STEPS_WANTED)
+    trap = ctl + 8 * c.TRAP
     # A property that reads nothing that a step changed says what it says of no change at all.
-    known, stale = 0, 1
+    known = 0
+    stale = 1
     if count > 2:
         known = call6(function, state, state, 0, 1, wanted, trap)
         stale = peek(ctl, c.TRAP)
@@ -172,13 +181,17 @@ def _options(ctl, entry):  # type: ignore[no-untyped-def]
 def _refinement(ctl, number, state, listed, count):  # type: ignore[no-untyped-def]
     """True if each abstract successor is the abstract state, or one abstract step on."""
     entry = peek(ctl, c.REFINEMENT_TABLE) + 8 * c.REFINEMENT_FIELDS * number
-    function, size = peek(entry, c.REFINEMENT_ABSTRACT), peek(entry, c.REFINEMENT_WORDS)
-    before, after = peek(entry, c.REFINEMENT_BEFORE), peek(entry, c.REFINEMENT_AFTER)
-    words, trap = peek(ctl, c.WORDS), ctl + 8 * c.TRAP
+    function = peek(entry, c.REFINEMENT_ABSTRACT)
+    size = peek(entry, c.REFINEMENT_WORDS)
+    before = peek(entry, c.REFINEMENT_BEFORE)
+    after = peek(entry, c.REFINEMENT_AFTER)
+    words = peek(ctl, c.WORDS)
+    trap = ctl + 8 * c.TRAP
     call3(function, state, before, trap)
     if _trapped(ctl, state, state):
         return False
-    options, right = -1, True
+    options = -1
+    right = True
     for k in range(count):
         target = peek(listed, k)
         if compare(state, target, words) == 0:

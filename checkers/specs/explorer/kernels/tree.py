@@ -83,8 +83,10 @@ def _number(tree, pair, hashed):  # type: ignore[no-untyped-def]
     """The number of a pair, which is added if it is new."""
     if pair == uint64(0):
         return 0
-    index, slots = peek(tree, TREE_INDEX), peek(tree, TREE_SLOTS)
-    pairs, tags = peek(tree, TREE_PAIRS), peek(tree, TREE_TAGS)
+    index = peek(tree, TREE_INDEX)
+    slots = peek(tree, TREE_SLOTS)
+    pairs = peek(tree, TREE_PAIRS)
+    tags = peek(tree, TREE_TAGS)
     tag = signed(hashed) & tags
     slot = high_product(hashed, slots)
     while True:
@@ -122,8 +124,10 @@ def _outdate(stale, count, values, node, number):  # type: ignore[no-untyped-def
 @njit
 def stage(tree, state):  # type: ignore[no-untyped-def]
     """Add a state to the batch, which is not full. It has room for sixteen halves behind it."""
-    leaves, shape = peek(tree, TREE_LEAVES), peek(tree, TREE_SHAPE)
-    current, number = peek(tree, TREE_VALUES), peek(tree, TREE_FILL)
+    leaves = peek(tree, TREE_LEAVES)
+    shape = peek(tree, TREE_SHAPE)
+    current = peek(tree, TREE_VALUES)
+    number = peek(tree, TREE_FILL)
     values = peek(tree, TREE_STAGED) + 8 * leaves * number
     poke(tree, TREE_FILL, number + 1)
     for at in range(0, 4 * leaves, 64):
@@ -143,10 +147,14 @@ def stage(tree, state):  # type: ignore[no-untyped-def]
 @njit
 def _renew(tree, node):  # type: ignore[no-untyped-def]
     """Look up the values of a node in the staged states on its list."""
-    size, about = 8 * peek(tree, TREE_LEAVES), peek(tree, TREE_SHAPE) + 4 * SHAPE_FIELDS * node
-    high, low = load_half(about, SHAPE_HIGH), load_half(about, SHAPE_LOW)
-    staged, work = peek(tree, TREE_STAGED), peek(tree, TREE_WORK)
-    index, slots = peek(tree, TREE_INDEX), peek(tree, TREE_SLOTS)
+    size = 8 * peek(tree, TREE_LEAVES)
+    about = peek(tree, TREE_SHAPE) + 4 * SHAPE_FIELDS * node
+    high = load_half(about, SHAPE_HIGH)
+    low = load_half(about, SHAPE_LOW)
+    staged = peek(tree, TREE_STAGED)
+    work = peek(tree, TREE_WORK)
+    index = peek(tree, TREE_INDEX)
+    slots = peek(tree, TREE_SLOTS)
     stale = _stale_at(tree, node)
     count = load_half(stale, 0)
     for k in range(count):
@@ -196,10 +204,12 @@ def _use_first_hidden(hidden, keys, count):  # type: ignore[no-untyped-def]
 @njit
 def encode(tree, keys):  # type: ignore[no-untyped-def]
     """Write the keys of the staged states, which empties the batch. Returns how many."""
-    leaves, count = peek(tree, TREE_LEAVES), peek(tree, TREE_FILL)
+    leaves = peek(tree, TREE_LEAVES)
+    count = peek(tree, TREE_FILL)
     root = 2 * leaves - 2
     about = peek(tree, TREE_SHAPE) + 4 * SHAPE_FIELDS * root
-    high, low = load_half(about, SHAPE_HIGH), load_half(about, SHAPE_LOW)
+    high = load_half(about, SHAPE_HIGH)
+    low = load_half(about, SHAPE_LOW)
     hidden = peek(tree, TREE_HIDDEN)
     for node in range(leaves, root):
         if load_half(_stale_at(tree, node), 0) != 0:
@@ -225,8 +235,10 @@ def _open(shape, values, node, pair):  # type: ignore[no-untyped-def]
 @njit
 def decode(tree, key):  # type: ignore[no-untyped-def]
     """Make the state of a key the current one. Returns its address."""
-    leaves, shape = peek(tree, TREE_LEAVES), peek(tree, TREE_SHAPE)
-    values, opened = peek(tree, TREE_VALUES), peek(tree, TREE_OPENED)
+    leaves = peek(tree, TREE_LEAVES)
+    shape = peek(tree, TREE_SHAPE)
+    values = peek(tree, TREE_VALUES)
+    opened = peek(tree, TREE_OPENED)
     pairs = peek(tree, TREE_PAIRS)
     node = 2 * leaves - 2
     _open(shape, values, node, signed(key))
@@ -290,7 +302,8 @@ def decode_all(tree, keys, count, states):  # type: ignore[no-untyped-def]
 @njit
 def index_pairs(tree, start, end):  # type: ignore[no-untyped-def]
     """Enter the pairs with the numbers from `start` to `end` into a new index."""
-    index, slots = peek(tree, TREE_INDEX), peek(tree, TREE_SLOTS)
+    index = peek(tree, TREE_INDEX)
+    slots = peek(tree, TREE_SLOTS)
     pairs = peek(tree, TREE_PAIRS)
     for number in range(start, end):
         soon = hash_pair(load(pairs, min(number + AHEAD, end - 1)))

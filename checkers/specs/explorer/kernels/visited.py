@@ -74,10 +74,14 @@ def _make_insert(shared: bool) -> Any:
 
     @njit
     def add(ctl):  # type: ignore[no-untyped-def]
-        hashes, arena = peek(ctl, HASHES), peek(ctl, ARENA)
-        table, buckets = peek(ctl, TABLE), peek(ctl, BUCKETS)
-        count, limit = peek(ctl, COUNT), peek(ctl, LIMIT)
-        k, fill = peek(ctl, PENDING), peek(ctl, FILL)
+        hashes = peek(ctl, HASHES)
+        arena = peek(ctl, ARENA)
+        table = peek(ctl, TABLE)
+        buckets = peek(ctl, BUCKETS)
+        count = peek(ctl, COUNT)
+        limit = peek(ctl, LIMIT)
+        k = peek(ctl, PENDING)
+        fill = peek(ctl, FILL)
         for ahead in range(k, min(fill, k + AHEAD)):
             prefetch(table, 8 * high_product(load(hashes, ahead), buckets))
         while k < fill:
@@ -115,8 +119,10 @@ def insert(ctl):  # type: ignore[no-untyped-def]
 @njit
 def enter_again(ctl):  # type: ignore[no-untyped-def]
     """Enter the keys of this worker's arena into a new table."""
-    arena, count = peek(ctl, ARENA), peek(ctl, COUNT)
-    table, buckets = peek(ctl, TABLE), peek(ctl, BUCKETS)
+    arena = peek(ctl, ARENA)
+    count = peek(ctl, COUNT)
+    table = peek(ctl, TABLE)
+    buckets = peek(ctl, BUCKETS)
     shared = peek(ctl, WORKERS) > 1
     k = 0
     while k < count:

@@ -51,7 +51,10 @@ class LassoBuilder:
         self, graph: LivenessGraph, compiled: CompiledCheck, starts: dict[Words, Words], case: int
     ) -> None:
         """`starts` has an initial state for each canonical form of one."""
-        self._graph, self._compiled, self._starts, self._case = graph, compiled, starts, case
+        self._graph = graph
+        self._compiled = compiled
+        self._starts = starts
+        self._case = case
         self._known: dict[int, LivenessStateEdges] = {}
 
     def find_prefix(self, *, to_cut: bool) -> list[int]:
@@ -128,7 +131,8 @@ class LassoBuilder:
         graph[f.OWED_UNMET] = int(_UNMET in owed)
         graph[f.OWED_WEAK] = sum(not self._is_strong(obligation) for obligation in owed - {_UNMET})
         for obligation in map(self._obligation, owed - {_UNMET}):
-            obligation[f.OBLIGATION_STAMP], obligation[f.OBLIGATION_LAST] = graph[f.STAMP], NONE
+            obligation[f.OBLIGATION_STAMP] = graph[f.STAMP]
+            obligation[f.OBLIGATION_LAST] = NONE
         leg = []
         for source, target in pairwise(self._path(graph.run("leg", start, home))):
             moves = self.exits(source).moves.values()
@@ -170,7 +174,8 @@ class LassoBuilder:
         return self._known[number]
 
     def _exits_of(self, state: Words) -> LivenessStateEdges:
-        graph, case = self._graph, self._case
+        graph = self._graph
+        case = self._case
         packed = ctypes.c_uint64 * len(state)
         given = packed(*state)
         address = graph.call("listed", ctypes.addressof(given), NONE)

@@ -60,7 +60,9 @@ class LivenessBatchCheck:
     def __init__(
         self, graph: LivenessGraph, compiled: CompiledCheck, number: int, batch: Batch
     ) -> None:
-        self._graph, self._compiled, self._batch = graph, compiled, batch
+        self._graph = graph
+        self._compiled = compiled
+        self._batch = batch
         self._spec = compiled.native.spec
         self._roles = roles(self._spec)
         graph.stage = "progress"
@@ -74,7 +76,8 @@ class LivenessBatchCheck:
         if not graph.survey(number, ascending=not compiled.symmetric):
             self._components(one_is_enough=False)
         self._suspects = graph[f.FOUND_STAY] | graph[f.FOUND_LOOP]
-        self._cuts, self._asked = graph[f.FOUND_CUT], graph[f.FOUND_ASKED]
+        self._cuts = graph[f.FOUND_CUT]
+        self._asked = graph[f.FOUND_ASKED]
 
     def judge(self, claim: Property, found: LivenessFinding) -> None:
         """Add the facts about this batch's cases of a claim."""
@@ -183,7 +186,8 @@ class LivenessBatchCheck:
 
     def _cut(self, claim: Property, case: int) -> str:
         """Describe the nearest cut that hides the answer; empty if there is none."""
-        graph, for_ever = self._graph, claim.kind in _FOR_EVER
+        graph = self._graph
+        for_ever = claim.kind in _FOR_EVER
         for state in self._starts if graph[f.CONSTRAINT] else ():
             if not evaluated(graph[f.CONSTRAINT], state)[0]:
                 marks, trap = evaluated(graph[f.CONDITIONS], state)
@@ -242,7 +246,8 @@ class LivenessBatchCheck:
 
     def _has_run(self, claim: Property, cases: int, *, anywhere: bool) -> bool:
         """True if a run satisfies the assumptions or leaves the bounds, after `when` was true."""
-        graph, fairness = self._graph, assumed_fairness(self._spec, claim)
+        graph = self._graph
+        fairness = assumed_fairness(self._spec, claim)
         forced = any(one.action.kind.is_fault and one.fairness in fairness for one in self._roles)
         can_be_taken = all(assumed.step is None for assumed in fairness)
         if can_be_taken and claim.once is None and not (claim.faults_stop and forced):

@@ -53,7 +53,8 @@ def words_at(address: int, count: int) -> ctypes.Array[ctypes.c_int64]:
 
 def evaluated(function: int, state: Words) -> tuple[int, int]:
     """The result of a compiled condition, and its trap site or 0."""
-    given, trap = (ctypes.c_uint64 * len(state))(*state), ctypes.c_int64(0)
+    given = (ctypes.c_uint64 * len(state))(*state)
+    trap = ctypes.c_int64(0)
     return _CONDITION(function)(ctypes.addressof(given), ctypes.addressof(trap)), trap.value
 
 
@@ -106,7 +107,8 @@ class LivenessGraph:
 
     def _describe(self, roles: list[FairActionRole]) -> None:
         words = self[f.WORDS] = self.search.functions.words
-        self[f.STATES], self[f.INITIAL_END] = self.states, self._starts[min(1, self.states)]
+        self[f.STATES] = self.states
+        self[f.INITIAL_END] = self._starts[min(1, self.states)]
         # Each obligation of a fair step may write the successors of a state again.
         keys = [role.key for role in roles if not role.is_transition]
         copies = 1 + sum(cardinality(key[0].type) if key else 1 for key in keys)
@@ -153,7 +155,8 @@ class LivenessGraph:
         self._reserve(f.DIRECTORY, size)
         self._reserve(f.CHAINS, size)
         each = 8 * (f.OBLIGATION_KEY + self[f.KEY_WORDS])
-        self[f.OBLIGATION_COUNT], self[f.OBLIGATION_LIMIT] = 0, affordable(_MOST_OBLIGATIONS, each)
+        self[f.OBLIGATION_COUNT] = 0
+        self[f.OBLIGATION_LIMIT] = affordable(_MOST_OBLIGATIONS, each)
         self._reserve(f.OBLIGATIONS, each * self[f.OBLIGATION_LIMIT])
 
     def begin(self, *, ranked: bool = True) -> None:
@@ -224,7 +227,8 @@ class LivenessGraph:
         search.report(f"{self.stage}: {self[f.VISITS]:,} states of {self.states:,} visited")
         search.renew()
         functions = search.functions
-        self[f.EXPAND], self[f.CANONICAL] = functions.expand, functions.canonical
+        self[f.EXPAND] = functions.expand
+        self[f.CANONICAL] = functions.canonical
         self[f.CONSTRAINT] = functions.constraint if search.figures.cut else 0
         self[f.CONDITIONS] = functions.conditions[self._batch]
         chosen = [*(functions.expand_only[number] for number in self._actions), 0]
@@ -236,7 +240,8 @@ class LivenessGraph:
         Raises UndefinedConditionError.
         """
         found = (f.FOUND_STAY, f.FOUND_LOOP, f.FOUND_CUT, f.FOUND_ASKED)
-        self._batch, self[f.ASCENDING] = batch, int(ascending)
+        self._batch = batch
+        self[f.ASCENDING] = int(ascending)
         for field in found:
             self[field] = 0
         if any(self.run_shared("survey")):
@@ -255,7 +260,8 @@ class LivenessGraph:
 
         Successors that satisfy the predicate `known` are passed over; 0 stands for none.
         """
-        self[f.BEYOND], self[f.KNOWN] = expand, known
+        self[f.BEYOND] = expand
+        self[f.KNOWN] = known
         return reduce(or_, self.run_shared("beyond"))
 
     # States

@@ -132,7 +132,8 @@ class FairnessLogEmitter:
         fn.store(fn.offset(self.log, f.LOG_FILL), fn.add(fill, fn.mul(counts, size * len(own))))
 
     def _words(self, parameter: Parameter) -> list[Word]:
-        fn, layout = self.cx.fn, layout_of(parameter.type)
+        fn = self.cx.fn
+        layout = layout_of(parameter.type)
         given = self._arguments[parameter.name]
         assert isinstance(given, LlvmValue)
         value = adapted(self.cx, given, layout)

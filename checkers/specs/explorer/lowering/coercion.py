@@ -87,7 +87,8 @@ def _tagged(fn: LlvmFunction, record: LlvmValue, layout: ValueLayout, bound: Ref
 
 
 def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    source, target = value.layout.kind, layout.kind
+    source = value.layout.kind
+    target = layout.kind
     assert isinstance(source, types.UnionType)
     assert isinstance(target, types.UnionType)
     for name, known in value.known.items():

@@ -68,7 +68,8 @@ def fitted(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout) -> tuple[Bit
     """Emit a range check. Returns the flag and the int, which is arbitrary if out of range."""
     if value.layout == layout:
         return True, value
-    kind, given = layout.kind, value.layout.kind
+    kind = layout.kind
+    given = value.layout.kind
     assert isinstance(kind, IntType)
     assert isinstance(given, IntType)
     inside: Bit = True
@@ -151,7 +152,8 @@ def _search(fn: LlvmFunction, address: str, element: LlvmValue, layout: ValueLay
     assert isinstance(layout, ArrayLayout)
 
     def make(helper: LlvmFunction) -> None:
-        sparse, wanted = _at(helper, layout, "%at"), LlvmValue(element.layout, "%element")
+        sparse = _at(helper, layout, "%at")
+        wanted = LlvmValue(element.layout, "%element")
         length = length_of(helper, sparse)
 
         def body(index: Word, _after: str) -> None:
@@ -174,7 +176,8 @@ def _scan(fn: LlvmFunction, sequence: LlvmValue, element: LlvmValue) -> Word:
     layout = sequence.layout
 
     def make(helper: LlvmFunction) -> None:
-        items, wanted = _at(helper, layout, "%at"), LlvmValue(element.layout, "%element")
+        items = _at(helper, layout, "%at")
+        wanted = LlvmValue(element.layout, "%element")
 
         def body(index: Word, _after: str) -> None:
             same = equal(helper, item_of(helper, items, index), wanted)
@@ -328,7 +331,8 @@ def remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
         case BitLayout():
             position = ordinal(fn, element)
             there = has_bit(fn, read(fn, place), position)
-            pointer, shift = place.pointer, fn.add(place.shift, position)
+            pointer = place.pointer
+            shift = fn.add(place.shift, position)
             if not place.layout.small:
                 pointer = fn.offset(pointer, fn.right(position, 6))
                 shift = fn.masked(position, WORD - 1)
@@ -427,7 +431,8 @@ def close_gap(fn: LlvmFunction, place: MemoryLocation, position: Word, length: W
 
 
 def _fill_insert(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
+    place = MemoryLocation(layout, "%at")
+    element = LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("ne", fn.masked(found, 1), 0), lambda: fn.give(0))
     length = length_of(fn, read(fn, place))
@@ -440,7 +445,8 @@ def _fill_insert(fn: LlvmFunction, layout: ArrayLayout) -> None:
 
 
 def _fill_remove(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
+    place = MemoryLocation(layout, "%at")
+    element = LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     close_gap(fn, place, fn.right(found, 1), length_of(fn, read(fn, place)))
@@ -450,7 +456,8 @@ def _fill_remove(fn: LlvmFunction, layout: ArrayLayout) -> None:
 def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
     assert isinstance(layout.kind, BagType)
     limit = layout.kind.copies
-    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
+    place = MemoryLocation(layout, "%at")
+    element = LlvmValue(element_layout(layout), "%element")
     copies: Word = 1 if single else fn.load("%extra")
     found = _search(fn, "%at", element, layout)
     position = fn.right(found, 1)
@@ -477,7 +484,8 @@ def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
 
 
 def _fill_take(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
+    place = MemoryLocation(layout, "%at")
+    element = LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     position = fn.right(found, 1)

@@ -147,6 +147,19 @@ def result_layout(expr: Expr) -> ValueLayout:
     return layout_with_capacity(expr.type, lambda: most_elements(expr))
 
 
+def local_slot(
+    cx: LoweringContext, name: str, kind: Type, capacity: Callable[[], int]
+) -> MemoryLocation:
+    """The place of a local that changes, made where it is first set."""
+    found = cx.locals.get(name)
+    if isinstance(found, MemoryLocation):
+        return found
+    layout = layout_with_capacity(kind, lambda: max(64, capacity()))
+    slot = MemoryLocation(layout, cx.fn.slot(layout.size), alone=layout.small)
+    cx.locals[name] = slot
+    return slot
+
+
 def layout_with_capacity(kind: Type, capacity: Callable[[], int]) -> ValueLayout:
     """The layout of a type; of a set or bag that is unbounded, with room for so many elements."""
     try:

@@ -63,7 +63,7 @@ from .access import (
     write,
 )
 from .coercion import coerce
-from .context import LoweringContext, layout_with_capacity, most_elements, result_layout
+from .context import LoweringContext, local_slot, most_elements, result_layout
 from .llvm_builder import Bit, Word
 from .order import equal, from_ordinal, ordinal
 from .restriction import is_variant, nonempty, packed_literal, restricted, variants
@@ -251,7 +251,8 @@ def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
         case Op.EQ:
             return _equality(cx, lower(cx, expr.args[0]), lower(cx, expr.args[1]))
         case Op.LT | Op.LE:
-            left, right = word_of(cx, expr.args[0]), word_of(cx, expr.args[1])
+            left = word_of(cx, expr.args[0])
+            right = word_of(cx, expr.args[1])
             return fn.compare("slt" if expr.op is Op.LT else "sle", left, right)
         case Op.IS:
             return shapes.has_variant(fn, lower(cx, expr.args[0]), expr.name)
@@ -319,7 +320,9 @@ def _choice(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = result_layout(expr)
     test, then, orelse = expr.args
     slot = fn.slot() if layout.small else fn.pointer_slot()
-    yes, no, after = fn.block(), fn.block(), fn.block()
+    yes = fn.block()
+    no = fn.block()
+    after = fn.block()
     jump_if(cx, test, yes, no)
     for block, arm in ((yes, then), (no, orelse)):
         fn.at(block)
@@ -464,12 +467,14 @@ def _with(cx: LoweringContext, expr: Apply) -> LlvmValue:
 
 
 def _at(cx: LoweringContext, expr: Apply) -> LlvmValue:
-    sequence, index = lower(cx, expr.args[0]), word_of(cx, expr.args[1])
+    sequence = lower(cx, expr.args[0])
+    index = word_of(cx, expr.args[1])
     return sequences.element_at(cx.fn, sequence, index, cx.refuse(TrapKind.INDEX, expr))
 
 
 def _slice(cx: LoweringContext, expr: Apply) -> LlvmValue:
-    sequence, count = lower(cx, expr.args[0]), word_of(cx, expr.args[1])
+    sequence = lower(cx, expr.args[0])
+    count = word_of(cx, expr.args[1])
     cut = sequences.taken if expr.op is Op.TAKE else sequences.dropped
     return cut(cx.fn, sequence, count)
 
@@ -530,7 +535,8 @@ def with_elements(cx: LoweringContext, binder: Binder, body: Callable[[], None])
         if condition is None:
             body()
             return
-        run, following = cx.fn.block(), cx.fn.block()
+        run = cx.fn.block()
+        following = cx.fn.block()
         jump_if(cx, condition, run, following)
         cx.fn.at(run)
         body()
@@ -550,7 +556,8 @@ def each_element(cx: LoweringContext, source: Expr, body: Callable[[LlvmValue], 
             each_of_type(cx, element, body)
         case Apply(op=Op.RANGE, args=(low, high), type=SetType(element)):
             layout = layout_of(element)
-            start, stop = word_of(cx, low), word_of(cx, high)
+            start = word_of(cx, low)
+            stop = word_of(cx, high)
             cx.fn.count(start, stop, lambda number, _: body(LlvmValue(layout, number)))
         case _:
             collections.iterate(cx.fn, lower(cx, source), lambda element, _: body(element))
@@ -621,12 +628,14 @@ def _sum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
 
 def _extremum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     fn = cx.fn
-    best, found = fn.slot(), fn.bit_slot()
+    best = fn.slot()
+    found = fn.bit_slot()
     fn.store(best, 0)
     fn.store_bit(found, False)
 
     def improve() -> None:
-        number, so_far = word_of(cx, expr.body), fn.load(best)
+        number = word_of(cx, expr.body)
+        so_far = fn.load(best)
         pair = (number, so_far) if expr.fold is Fold.MIN else (so_far, number)
         better = fn.compare("slt", *pair)
         fn.store(best, fn.select(fn.load_bit(found), fn.select(better, number, so_far), number))
@@ -699,7 +708,8 @@ def _map_of(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     assert isinstance(layout.kind, MapType)
     result = temporary(cx.fn, layout)
     (binder,) = expr.binders
-    key, item = layout_of(layout.kind.key), layout.item
+    key = layout_of(layout.kind.key)
+    item = layout.item
 
     def put(index: Word, _after: str) -> None:
         cx.locals[binder.name] = from_ordinal(cx.fn, key, index)
@@ -734,25 +744,14 @@ def bind(cx: LoweringContext, stmt: Bind) -> None:
     write(cx.fn, slot, adapted(cx, value, slot.layout))
 
 
-def local_slot(
-    cx: LoweringContext, name: str, kind: Type, capacity: Callable[[], int]
-) -> MemoryLocation:
-    """The place of a local that changes, made where it is first set."""
-    found = cx.locals.get(name)
-    if isinstance(found, MemoryLocation):
-        return found
-    layout = layout_with_capacity(kind, lambda: max(64, capacity()))
-    slot = MemoryLocation(layout, cx.fn.slot(layout.size), alone=layout.small)
-    cx.locals[name] = slot
-    return slot
-
-
 def branches(
     cx: LoweringContext, test: Expr, then: Callable[[], None], orelse: Callable[[], None]
 ) -> None:
     """Two arms of statements."""
     fn = cx.fn
-    yes, no, after = fn.block(), fn.block(), fn.block()
+    yes = fn.block()
+    no = fn.block()
+    after = fn.block()
     jump_if(cx, test, yes, no)
     fn.at(yes)
     then()
@@ -770,7 +769,8 @@ def for_each(cx: LoweringContext, loop: For, body: Callable[[], None]) -> None:
 
     def bound(value: LlvmValue) -> None:
         cx.locals[binder.name] = value
-        run, following = cx.fn.block(), cx.fn.block()
+        run = cx.fn.block()
+        following = cx.fn.block()
         if binder.condition is None:
             cx.fn.jump(run)
         else:

@@ -290,7 +290,8 @@ class SpecFunctionEmitter:
     def _initial(self) -> None:
         parameters = "ptr noalias %out, i64 %limit, ptr noalias %trap"
         fn = self.module.function("initial", parameters, "i64", internal=False)
-        on_trap, end = fn.block(), fn.block()
+        on_trap = fn.block()
+        end = fn.block()
         cx = self._context(fn, on_trap)
         working = LlvmStateSlots.of(fn, self.layout, {one.name for one in self.spec.variables})
         for slot, words in working.slots():
@@ -521,7 +522,9 @@ def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ..
     """
     stmts = list(cast(Iterable[Require], takewhile(lambda s: isinstance(s, Require), action.body)))
     first = next((n for n, one in enumerate(stmts) if one.beyond), len(stmts))
-    early, late, rest = stmts[:first], stmts[first:], action.body[len(stmts) :]
+    early = stmts[:first]
+    late = stmts[first:]
+    rest = action.body[len(stmts) :]
     if any(cardinality(parameter.type) > DENSE_LIMIT for parameter in action.parameters):
         # One by one, since one of them may say which values are to be tried.
         early = [Require(condition) for condition in guards(early)]
@@ -589,7 +592,8 @@ class _ParameterLoopEmitter:
 
     def _numbers(self, parameter: Parameter, source: Apply, bound: _Bind) -> None:
         """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         first, last = (word_of(cx, end) for end in source.args)
         many = fn.compare("ult", MOST_STEPPED, fn.sub(last, first))
         trap = Trap(TrapKind.BOUND, parameter.name, f"{parameter.name} has too many values to try")
@@ -611,7 +615,8 @@ class _ParameterLoopEmitter:
 
     def _source(self, parameter: Parameter, unbound: set[str]) -> Expr | None:
         """The collection that a guard wants the parameter to be in."""
-        large, known = cardinality(parameter.type) > DENSE_LIMIT, self.known
+        large = cardinality(parameter.type) > DENSE_LIMIT
+        known = self.known
         for position, guard in enumerate(self.guards if large else self.guards[:1]):
             source = membership(guard.condition, parameter)
             if source is None and large and (position == 0 or cannot_trap(guard.condition)):
@@ -633,7 +638,9 @@ class _ParameterLoopEmitter:
         return math.prod(cardinality(one.type) for one in self.parameters) > MOST_TRIED
 
     def _members(self, parameter: Parameter, source: Expr, unbound: set[str], bound: _Bind) -> None:
-        cx, fn, kind = self.cx, self.cx.fn, parameter.type
+        cx = self.cx
+        fn = self.cx.fn
+        kind = parameter.type
         elements = lower(cx, source)
         if isinstance(source.type, SeqType):
             # In canonical order and without repetitions: as a set.

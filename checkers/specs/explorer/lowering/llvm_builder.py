@@ -406,7 +406,9 @@ class LlvmFunction:
             elif orelse is not None:
                 orelse()
             return
-        first, second, after = self.block(), self.block(), self.block()
+        first = self.block()
+        second = self.block()
+        after = self.block()
         self.branch(condition, first, second)
         self.at(first)
         then()
@@ -418,7 +420,9 @@ class LlvmFunction:
 
     def repeat(self, condition: Callable[[], Bit], body: Callable[[str], None]) -> None:
         """`while`; the body gets the block after the loop, to leave it early."""
-        head, inside, after = self.block(), self.block(), self.block()
+        head = self.block()
+        inside = self.block()
+        after = self.block()
         self.begin(head)
         self.branch(condition(), inside, after)
         self.at(inside)

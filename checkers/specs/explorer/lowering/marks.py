@@ -43,7 +43,8 @@ def keys_of(action: Action) -> list[ActionParameterKey]:
     for one in action.parameters:
         fields = one.type.fields if isinstance(one.type, RecordType) else (("", one.type),)
         candidates += [ActionParameterKey(one.name, name, kind) for name, kind in fields]
-    keys, count = [], 1
+    keys = []
+    count = 1
     for key in sorted(candidates, key=lambda key: not isinstance(key.type, NodeType)):
         if count * cardinality(key.type) <= MOST and enumerable(key.type):
             keys.append(key)

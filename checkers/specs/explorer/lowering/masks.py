@@ -102,7 +102,8 @@ class SetFilterMaskBuilder:
         test = keys.replaced(condition)
         if test is None:
             return None
-        count, elements = math.prod(cardinality(key.type) for key in keys.found), self._all(kind)
+        count = math.prod(cardinality(key.type) for key in keys.found)
+        elements = self._all(kind)
         words = (len(elements) + WORD - 1) // WORD
         large = count > MOST_ROWS or count * words > MOST_WORDS
         if large or count * admitted.bit_count() > MOST_EVALUATIONS:
@@ -118,7 +119,8 @@ class SetFilterMaskBuilder:
         self, kind: Type, admitted: int, test: Expr, keys: Sequence[Expr]
     ) -> tuple[int, ...] | None:
         """Evaluate a test for all keys and admitted elements; None if it traps."""
-        expressions, elements = ExpressionEvaluator(self._universe), self._all(kind)
+        expressions = ExpressionEvaluator(self._universe)
+        elements = self._all(kind)
         chosen = [(1 << at, element) for at, element in enumerate(elements) if admitted >> at & 1]
         combinations = product(*(self._all(key.type) for key in keys))
         try:

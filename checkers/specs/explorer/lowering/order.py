@@ -66,7 +66,8 @@ def ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
 def _union_ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     kind = value.layout.kind
     assert isinstance(kind, types.UnionType)
-    base, result = 0, None
+    base = 0
+    result = None
     tag = part_named(fn, value, TAG).raw
     for position, variant in enumerate(kind.variants):
         if variant.name in value.known:
@@ -314,7 +315,8 @@ def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
 
         fn.count(0, array.count, entry)
         return
-    left, right = length_of(fn, a), length_of(fn, b)
+    left = length_of(fn, a)
+    right = length_of(fn, b)
     header = array.header.layout
     lengths = _compare(fn, LlvmValue(header, left), LlvmValue(header, right))
     if isinstance(array.kind, types.SeqType):

@@ -220,7 +220,8 @@ class NodePermutationEmitter:
         return None
 
     def _record_image(self, fields: list[Type], position: int) -> PermutedElementIndex | None:
-        base, factor = 0, 1
+        base = 0
+        factor = 1
         nodes: list[tuple[int, int]] = []
         for field in reversed(fields):
             position, digit = divmod(position, cardinality(field))

@@ -107,7 +107,8 @@ def _copied_range(fn: LlvmFunction, sequence: LlvmValue, start: Word, stop: Word
 def concatenated(fn: LlvmFunction, a: LlvmValue, b: LlvmValue, layout: ValueLayout) -> LlvmValue:
     """The elements of `a`, then those of `b`, in a layout with room for both."""
     result = temporary(fn, layout)
-    first, second = length_of(fn, a), length_of(fn, b)
+    first = length_of(fn, a)
+    second = length_of(fn, b)
 
     def move(index: Word, _after: str) -> None:
         write(fn, item_place(fn, result, index), item_of(fn, a, index))

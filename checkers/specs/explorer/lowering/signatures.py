@@ -85,11 +85,13 @@ class NodeKeyEmitter:
         if self._width <= WORD:
             self._key = fn.either(fn.left(self._key, width), bits)
         else:
-            self._key, self.exact = _chained(fn, self._key, bits), False
+            self._key = _chained(fn, self._key, bits)
+            self.exact = False
 
     def _read(self, value: LlvmValue, *, own: bool) -> None:
         """Note the facts in a value. `own`: it is, or is in, the node's entry of a map."""
-        fn, layout = self.fn, value.layout
+        fn = self.fn
+        layout = value.layout
         if not own and not mentions(layout.kind, self.sort):
             return
         if not mentions(layout.kind):
@@ -124,7 +126,8 @@ class NodeKeyEmitter:
 
     def _variants(self, value: LlvmValue, *, own: bool) -> None:
         """Read a union or an option as each of its variants; those that it is not count as 0."""
-        fn, around = self.fn, self._present
+        fn = self.fn
+        around = self._present
         tag = part_named(fn, value, TAG).raw
         for number, name in alternatives(value.layout):
             self._present = fn.both(around, fn.compare("eq", tag, number))
@@ -146,7 +149,8 @@ class NodeKeyEmitter:
 
     def _elements(self, value: LlvmValue, layout: BitLayout) -> None:
         """Note which elements of a dense set name the node; if some name two, how many do."""
-        fn, first = self.fn, self.renaming.starts[self.sort.name]
+        fn = self.fn
+        first = self.renaming.starts[self.sort.name]
         images = self.renaming.images(layout.element.kind)
         if images is None:
             self.exact = False
@@ -205,7 +209,8 @@ class ColourRefinementEmitter:
 
     def _tuple(self, context: _Context, *values: LlvmValue) -> None:
         """Add the tuple of these values, and those in their variants and collections."""
-        fn, before = self.fn, context.nodes
+        fn = self.fn
+        before = context.nodes
         nested: list[LlvmValue] = []
         for value in _fields(fn, values):
             if not mentions(value.layout.kind):
@@ -232,7 +237,8 @@ class ColourRefinementEmitter:
 
     def _with_node(self, context: _Context, value: LlvmValue) -> _Context:
         """Hash the colour of a node, and which of the earlier nodes it is."""
-        fn, layout = self.fn, value.layout
+        fn = self.fn
+        layout = value.layout
         kind = layout.inner.kind if isinstance(layout, NullableLayout) else layout.kind
         assert isinstance(kind, types.NodeType)
         node = fn.add(value.raw, self.starts[kind.sort.name])
@@ -252,7 +258,8 @@ class ColourRefinementEmitter:
 
     def _inside(self, context: _Context, value: LlvmValue) -> None:
         """Add the tuples in a union, an option or a collection."""
-        fn, layout = self.fn, value.layout
+        fn = self.fn
+        layout = value.layout
         in_set = replace(context, in_set=True)
 
         def variant(tag: int, take: Callable[[], LlvmValue]) -> None:

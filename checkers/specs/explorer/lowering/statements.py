@@ -25,7 +25,7 @@ from quorate.language.ir.walk import (
 from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import LlvmValue, MemoryLocation, clear, item_place, length_of, put, read, write
-from .context import LoweringContext, most_elements
+from .context import LoweringContext, local_slot, most_elements
 from .expressions import (
     adapted,
     bind,
@@ -33,7 +33,6 @@ from .expressions import (
     each_element,
     for_each,
     jump_if,
-    local_slot,
     lower,
     lower_as,
     narrowed,
@@ -270,7 +269,8 @@ class StatementEmitter:
     def _choose(
         self, binder: nodes.Binder, rest: tuple[nodes.Stmt, ...], following: str, then: Then
     ) -> None:
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         source = binder.source
         lazy = isinstance(source, nodes.Apply) and source.op in (nodes.Op.DOMAIN, nodes.Op.RANGE)
         elements = None if lazy else self._candidates(binder, rest)
@@ -280,7 +280,8 @@ class StatementEmitter:
         def chosen(value: LlvmValue) -> None:
             restore()
             write(fn, target, adapted(cx, value, target.layout))
-            run, after = fn.block(), fn.block()
+            run = fn.block()
+            after = fn.block()
             if binder.condition is None:
                 fn.jump(run)
             else:
@@ -340,7 +341,8 @@ class StatementEmitter:
 
         def arms(join: Then) -> None:
             variables = self.cx.variables
-            first, second = fn.block(), fn.block()
+            first = fn.block()
+            second = fn.block()
             jump_if(self.cx, stmt.condition, first, second)
             fn.at(first)
             self._count(stmt, 0)
@@ -371,7 +373,8 @@ class StatementEmitter:
         self, binder: nodes.Binder, inner: tuple[nodes.Stmt, ...], following: str, then: Then
     ) -> None:
         """A loop with choices inside: its rounds one after the other, each written out."""
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         most = most_elements(binder.source)
         if most > UNROLL_LIMIT:
             message = f"a choice in a loop of up to {most} rounds is too large to explore"
@@ -396,7 +399,8 @@ class StatementEmitter:
                 return
 
             def arms(join: Then) -> None:
-                there, ended = fn.block(), fn.block()
+                there = fn.block()
+                ended = fn.block()
                 fn.branch(fn.compare("slt", index, fn.load(count)), there, ended)
                 fn.at(there)
                 source = fn.offset(table, index * layout.size)
@@ -407,7 +411,8 @@ class StatementEmitter:
                 if binder.condition is None:
                     self.run(inner, after, join)
                 else:
-                    admitted, passed = fn.block(), fn.block()
+                    admitted = fn.block()
+                    passed = fn.block()
                     jump_if(cx, binder.condition, admitted, passed)
                     fn.at(admitted)
                     self.run(inner, after, join)
@@ -424,7 +429,8 @@ class StatementEmitter:
     # Changes
 
     def _place(self, stmt: nodes.Assign | nodes.Mutate) -> MemoryLocation:
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         place = cx.variables[stmt.place.var]
         for step in stmt.place.steps:
             if isinstance(step, nodes.Key):
@@ -462,7 +468,8 @@ class StatementEmitter:
         return adapted(self.cx, value, collections.element_layout(place.layout))
 
     def _change_set(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         full = cx.refuse(nodes.TrapKind.BOUND, stmt)
         match stmt.change:
             case nodes.Change.ADD:
@@ -475,7 +482,8 @@ class StatementEmitter:
                     fn.when(fn.negated(there), cx.refuse(nodes.TrapKind.MISSING, stmt))
 
     def _unite(self, place: MemoryLocation, value: LlvmValue, full: collections.Refuse) -> None:
-        fn, layout = self.cx.fn, place.layout
+        fn = self.cx.fn
+        layout = place.layout
         if isinstance(layout, BitLayout) and isinstance(value.layout, BitLayout) and layout.small:
             put(fn, place, fn.either(read(fn, place).raw, value.raw))
             capacity = layout.kind.capacity if isinstance(layout.kind, SetType) else None
@@ -487,7 +495,8 @@ class StatementEmitter:
         collections.iterate(fn, own, lambda e, _: collections.insert(fn, place, e, full))
 
     def _change_bag(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         element = self._element(place, value)
         if stmt.change is nodes.Change.ADD:
             full = cx.refuse(nodes.TrapKind.BOUND, stmt)
@@ -500,7 +509,8 @@ class StatementEmitter:
     def _change_sequence(
         self, stmt: nodes.Mutate, place: MemoryLocation, args: list[LlvmValue]
     ) -> None:
-        cx, fn = self.cx, self.cx.fn
+        cx = self.cx
+        fn = self.cx.fn
         missing = cx.refuse(nodes.TrapKind.MISSING, stmt)
         match stmt.change:
             case nodes.Change.APPEND:

@@ -33,7 +33,8 @@ from .statements import LlvmStateSlots
 FEW_TIES = 3
 """So many tied pairs of nodes are cheaper to try in all orders than to tell apart."""
 
-_LESS, _GREATER = 1, 2
+_LESS = 1
+_GREATER = 2
 
 
 @dataclass
@@ -112,7 +113,8 @@ class SymmetryEmitter:
 
     def _refine(self, fn: LlvmFunction, keys: Pointer, order: Pointer) -> None:
         """Tell nodes apart by what the nodes they occur with are like."""
-        colours, sums = fn.slot(self.total + 1), fn.slot(self.total + 1)
+        colours = fn.slot(self.total + 1)
+        sums = fn.slot(self.total + 1)
         fn.store(fn.offset(colours, self.total), 0)
         fn.clear(sums, self.total + 1)
 
@@ -142,7 +144,8 @@ class SymmetryEmitter:
     def _canonical(self) -> None:
         parameters = "ptr noalias %state, ptr noalias %out"
         fn = self.module.function("canonical", parameters, "void", internal=False)
-        keys, order = fn.slot(self.total), fn.slot(self.total)
+        keys = fn.slot(self.total)
+        order = fn.slot(self.total)
         for number, (lo, hi) in enumerate(self.spans):
             for node in range(hi - lo):
                 alone = hi - lo == 1
@@ -193,7 +196,8 @@ class SymmetryEmitter:
     def _search(self, fn: LlvmFunction, keys: Pointer, order: Pointer, many: Bit) -> None:
         """The least renaming over all orders of tied nodes; `%out` has the first."""
         words = self.layout.words
-        labels, candidate = fn.slot(self.total), fn.slot(words)
+        labels = fn.slot(self.total)
+        candidate = fn.slot(words)
         parameters = "ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
         advance = self.module.helper(("advance",), parameters, "i64", _fill_advance)
         tables = f"ptr {keys}, ptr {labels}, ptr {order}"
@@ -223,10 +227,12 @@ class SymmetryEmitter:
 
         Positions `lo` to `hi`; afterwards the nodes of each tie are ordered by label.
         """
-        total, words = self.total, self.layout.words
+        total = self.total
+        words = self.layout.words
 
         def make(fn: LlvmFunction) -> None:
-            identity, swapped = fn.slot(total), fn.slot(words)
+            identity = fn.slot(total)
+            swapped = fn.slot(words)
             for lo, hi in self.spans:
                 for index in range(lo, hi):
                     fn.store(fn.offset(identity, index), index - lo)
@@ -234,7 +240,8 @@ class SymmetryEmitter:
             def swaps(a: Word, b: Word) -> Bit:
                 left = fn.offset(identity, fn.add(fn.load(fn.offset("%order", a)), "%lo"))
                 right = fn.offset(identity, fn.add(fn.load(fn.offset("%order", b)), "%lo"))
-                one, two = fn.load(left), fn.load(right)
+                one = fn.load(left)
+                two = fn.load(right)
                 fn.store(left, two)
                 fn.store(right, one)
                 fn.call_void("permute", f"ptr %state, ptr {identity}, ptr {swapped}")
@@ -304,7 +311,8 @@ def _fill_sort(fn: LlvmFunction) -> None:
 
 def _fill_compare(words: int, fn: LlvmFunction) -> None:
     def settle(word: Word, _after: str) -> None:
-        a, b = fn.load(fn.offset("%a", word)), fn.load(fn.offset("%b", word))
+        a = fn.load(fn.offset("%a", word))
+        b = fn.load(fn.offset("%b", word))
         answer = fn.select(fn.compare("ult", a, b), _LESS, _GREATER)
         fn.when(fn.compare("ne", a, b), lambda: fn.give(answer))
 
@@ -352,18 +360,22 @@ def _fill_permutation(fn: LlvmFunction) -> None:
 
     def swap(a: Word, b: Word) -> None:
         for table in ("%labels", "%order"):
-            left, right = fn.offset(table, a), fn.offset(table, b)
-            one, two = fn.load(left), fn.load(right)
+            left = fn.offset(table, a)
+            right = fn.offset(table, b)
+            one = fn.load(left)
+            two = fn.load(right)
             fn.store(left, two)
             fn.store(right, one)
 
     def reverse(first: Word) -> None:
-        low, high = fn.slot(), fn.slot()
+        low = fn.slot()
+        high = fn.slot()
         fn.store(low, first)
         fn.store(high, fn.sub("%hi", 1))
 
         def exchange(_after: str) -> None:
-            a, b = fn.load(low), fn.load(high)
+            a = fn.load(low)
+            b = fn.load(high)
             swap(a, b)
             fn.store(low, fn.add(a, 1))
             fn.store(high, fn.sub(b, 1))

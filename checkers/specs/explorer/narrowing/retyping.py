@@ -88,7 +88,8 @@ def _enumerated_records(spec: SpecIR) -> set[str]:
 
 def _source(action: nodes.Action, depth: int) -> Expr | None:
     """The values of a parameter, whichever guards come first; None if all few of them are tried."""
-    source, parameter = required_source(action, depth), action.parameters[depth]
+    source = required_source(action, depth)
+    parameter = action.parameters[depth]
     if source is not None or not (is_open(parameter.type) or cardinality(parameter.type) > FEW):
         return source
     if (found := candidates_of(action, depth)) is None:
@@ -110,7 +111,8 @@ class _Retyper:
         root: object,
         parameters: Sequence[nodes.Parameter],
     ) -> None:
-        self._narrow, self._variables = narrow, variables
+        self._narrow = narrow
+        self._variables = variables
         self._locals = {one.name: narrow(one.type) for one in parameters}
         self._assigned: set[str] = set()  # locals whose type a `Bind` has settled
         chosen = [one.binder.name for one in parts_of(root) if type(one) is nodes.Choose]
@@ -135,7 +137,8 @@ class _Retyper:
         return replace(made, parameters=tuple(parameters))
 
     def claim(self, item: nodes.Property) -> nodes.Property:
-        when, once = self.optional(item.when), self.optional(item.once)
+        when = self.optional(item.when)
+        once = self.optional(item.once)
         return replace(item, predicate=self.expr(item.predicate), when=when, once=once, ranking=())
 
     @contextmanager
@@ -165,7 +168,8 @@ class _Retyper:
                 return replace(stmt, condition=self.expr(stmt.condition))
             case nodes.If():
                 test = self.expr(stmt.condition)
-                then, orelse = self.body(stmt.then), self.body(stmt.orelse)
+                then = self.body(stmt.then)
+                orelse = self.body(stmt.orelse)
                 return replace(stmt, condition=test, then=then, orelse=orelse)
             case nodes.For():
                 (binder,), body = self._over((stmt.binder,), lambda: self.body(stmt.body))
@@ -173,13 +177,16 @@ class _Retyper:
         return replace(stmt, binder=self._binder(stmt.binder))
 
     def _place(self, place: nodes.Path) -> nodes.Path:
-        kind, steps = self._variables[place.var], list(place.steps)
+        kind = self._variables[place.var]
+        steps = list(place.steps)
         for at, step in enumerate(steps):
             if isinstance(step, nodes.Key):
                 assert isinstance(kind, MapType)
-                steps[at], kind = replace(step, key=self.fitted(step.key, kind.key)), kind.value
+                steps[at] = replace(step, key=self.fitted(step.key, kind.key))
+                kind = kind.value
             else:
-                steps[at], kind = nodes.Index(self.expr(step.index)), element_type(kind)
+                steps[at] = nodes.Index(self.expr(step.index))
+                kind = element_type(kind)
         return replace(place, steps=tuple(steps), type=kind)
 
     def _bind(self, stmt: nodes.Bind) -> nodes.Bind:
@@ -208,7 +215,8 @@ class _Retyper:
     def _over(
         self, binders: tuple[Binder, ...], inside: Callable[[], T]
     ) -> tuple[tuple[Binder, ...], T]:
-        made, result = tuple(map(self._binder, binders)), inside()
+        made = tuple(map(self._binder, binders))
+        result = inside()
         self._assigned -= {one.name for one in binders}
         return made, result
 
@@ -272,7 +280,8 @@ class _Retyper:
                 return replace(expr, type=self._variables[expr.name])
             case nodes.Do():
                 with self._scope():
-                    body, result = self.body(expr.body), self.expr(expr.result, hint)
+                    body = self.body(expr.body)
+                    result = self.expr(expr.result, hint)
                 return replace(expr, type=result.type, body=body, result=result)
             case nodes.Comprehension():
                 return self._comprehension(expr, hint)
@@ -282,7 +291,8 @@ class _Retyper:
         return replace(expr, type=kind, args=args)
 
     def _comprehension(self, expr: nodes.Comprehension, hint: Type | None) -> Expr:
-        kind, default = hint or self._narrow(expr.type), self.optional(expr.default)
+        kind = hint or self._narrow(expr.type)
+        default = self.optional(expr.default)
         binders, body = self._over(expr.binders, lambda: self._item(expr, kind, hint))
         if expr.fold is Fold.SET:
             is_kept = hint is None and self._narrow.site_in(body.type)
@@ -302,10 +312,13 @@ class _Retyper:
 
     def _coercion(self, expr: Apply, kind: Type) -> Expr:
         (inner,) = expr.args
-        given, declared, target = inner.type, expr.type, kind
+        given = inner.type
+        declared = expr.type
+        target = kind
         if isinstance(declared, OptionType) and not isinstance(given, OptionType):
             assert isinstance(kind, OptionType)
-            declared, target = declared.inner, kind.inner
+            declared = declared.inner
+            target = kind.inner
         if given == declared and not isinstance(given, IntType):
             made = self.expr(inner, target)
         elif isinstance(given, types.Collection) and given.element == element_type(declared):
@@ -320,7 +333,8 @@ class _Retyper:
 
     def _built(self, expr: Apply, hint: Type | None) -> tuple[Type, tuple[Expr, ...]] | None:
         """The type and operands of an operator that makes a value; None for the others."""
-        kind, args = hint or self._narrow(expr.type), expr.args
+        kind = hint or self._narrow(expr.type)
+        args = expr.args
         match expr.op, kind:
             case Op.RECORD, RecordType(_, fields):
                 pairs = zip(args, fields, strict=True)
@@ -336,7 +350,8 @@ class _Retyper:
                 value = whole.type.value
                 return whole.type, (whole, self.fitted(args[1], key), self.fitted(args[2], value))
             case Op.IF, _:
-                test, arms = self.expr(args[0]), self._alike(args[1:], hint)
+                test = self.expr(args[0])
+                arms = self._alike(args[1:], hint)
                 return kind if isinstance(kind, IntType) else arms[0].type, (test, *arms)
             case op, _ if op in _COMBINING:
                 if isinstance(hint, types.Collection):
@@ -349,11 +364,13 @@ class _Retyper:
 
     def _read(self, expr: Apply) -> tuple[Type, tuple[Expr, ...]]:
         """The type and operands of an operator that takes values apart, or computes."""
-        op, kind = expr.op, self._narrow(expr.type)
+        op = expr.op
+        kind = self._narrow(expr.type)
         if op is Op.EQ:
             return kind, self._alike(expr.args, None)
         if op in (Op.GET, Op.CONTAINS, Op.COUNT):
-            whole, wanted = self.expr(expr.args[0]), expr.args[1]
+            whole = self.expr(expr.args[0])
+            wanted = expr.args[1]
             if isinstance(whole.type, MapType):
                 return whole.type.value, (whole, self.fitted(wanted, whole.type.key))
             if op is Op.CONTAINS and isinstance(wanted.type, IntType):

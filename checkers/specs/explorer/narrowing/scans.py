@@ -94,7 +94,8 @@ class ExtremeStates:
             fn.when(fn.compare("slt", fn.load(entry), score), partial(keep, entry, score))
 
     def _visit(self, fn: LlvmFunction, at: Word, value: LlvmValue) -> None:
-        visit, layout = partial(self._visit, fn, at), value.layout
+        visit = partial(self._visit, fn, at)
+        layout = value.layout
 
         def variant(name: str) -> None:
             visit(shapes.variant(fn, value, name))

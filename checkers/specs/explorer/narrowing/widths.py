@@ -25,7 +25,8 @@ Span = tuple[int, int]
 _FROM_ZERO = 16  # numbers that begin below this get room from zero on
 _UNSEEN = 0, 2  # the numbers that are expected where none has been seen
 _TIGHT = 16  # values of an int, or elements, that are not worth a look by themselves
-_OPTION, _ITEM = "?", "[]"
+_OPTION = "?"
+_ITEM = "[]"
 
 
 def site_of(path: str) -> str:
@@ -109,7 +110,8 @@ class Widths:
 
     def covering(self, spec: SpecIR, universe: Universe, states: Iterable[State]) -> Widths:
         """These widths with room for more states."""
-        spans, kinds = dict(self.spans), _places(spec)
+        spans = dict(self.spans)
+        kinds = _places(spec)
         for path, (least, most) in _ValueSpans(spec, universe, states).spans.items():
             low, high = spans.get(path, (least, most))
             if least < low or most > high:
@@ -159,7 +161,8 @@ class NarrowTypes:
     """The types of a spec in some widths. The records in `kept` stay as they are."""
 
     def __init__(self, widths: Widths, kept: Collection[str]) -> None:
-        self._spans, self._kept = widths.spans, kept
+        self._spans = widths.spans
+        self._kept = kept
         self._made: dict[tuple[int, str], tuple[Type, Type]] = {}
         self._paths: dict[int, str] = {}  # by the `id` of a narrow int or collection
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-ON, OFF = 0, 1
-"""The gates that are always and never on."""
+# The gates that are always and never on.
+ON = 0
+OFF = 1
 
 
 @dataclass
@@ -54,7 +55,9 @@ class MonotoneCircuit:
 
     def reached(self, signals: Iterable[int]) -> set[int]:
         """The gates that are on after signals to open gates."""
-        needs, todo, on = list(self.needs), [ON, *signals], set()
+        needs = list(self.needs)
+        todo = [ON, *signals]
+        on = set()
         while todo:
             gate = todo.pop()
             needs[gate] -= 1

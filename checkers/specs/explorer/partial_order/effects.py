@@ -114,7 +114,8 @@ def _arguments(run: SymbolicExecutor, action: Action) -> Iterator[dict[str, Term
 
 
 def _finished(run: SymbolicExecutor) -> TransitionEffects:
-    enabled, safe = run.tightened(run.all(run.guards)), run.all(run.safe)
+    enabled = run.tightened(run.all(run.guards))
+    safe = run.all(run.safe)
     changes = _WriteSetFinder(run, run.both(enabled, safe))
     places = run.places.items() if enabled is not FALSE else ()
     basis = run.depending((TRUE, changes.of(p, run.variables[name], TRUE)) for name, p in places)
@@ -162,7 +163,8 @@ class _WriteSetFinder:
         return {shape: TRUE}
 
     def _shape(self, place: AccessPath, shape: Shape, here: Formula) -> ReadSet:
-        run, kind = self._run, place.type
+        run = self._run
+        kind = place.type
         if shape == place:
             return NOTHING
         if isinstance(kind, OptionType):

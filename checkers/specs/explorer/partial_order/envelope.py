@@ -40,7 +40,8 @@ class PostponedStepGates:
         return self._true[formula, now]
 
     def _may(self, formula: Formula, now: bool) -> int:
-        circuit, cell = self._circuit, formula.cell
+        circuit = self._circuit
+        cell = formula.cell
         if cell.counted:
             return self.may(self._formulas.spelled_out(formula), now=now)
         if cell.place:

@@ -49,8 +49,11 @@ class SymbolicExecutor(OperatorTermBuilder):
     def begin(self, arguments: dict[str, Term], assumed: Formula = TRUE) -> None:
         """Start in any state in which `assumed` is true. That is the first of the guards."""
         self.variables = {name: {place: TRUE} for name, place in self.places.items()}
-        self.locals, self.awaited = arguments, None
-        self.guards, self.traps, self.safe = [assumed], [], []
+        self.locals = arguments
+        self.awaited = None
+        self.guards = [assumed]
+        self.traps = []
+        self.safe = []
 
     def holds(self, expr: nodes.Expr | None) -> Formula:
         """The formula of a condition; true if there is none."""
@@ -74,7 +77,8 @@ class SymbolicExecutor(OperatorTermBuilder):
             case nodes.Apply():
                 return self.applied(expr, list(map(self.value, expr.args)))
             case nodes.Comprehension() | nodes.Do():
-                outer, self.locals = self.locals, dict(self.locals)
+                outer = self.locals
+                self.locals = dict(self.locals)
                 if isinstance(expr, nodes.Do):
                     self.run(expr.body)
                 result = self.value(expr.result) if isinstance(expr, nodes.Do) else self._fold(expr)
@@ -182,7 +186,8 @@ class SymbolicExecutor(OperatorTermBuilder):
                 return self._sum(bodies)
             case nodes.Fold.MIN | nodes.Fold.MAX:
                 pick = min if expr.fold is nodes.Fold.MIN else max
-                best, seen = arbitrary(), FALSE
+                best = arbitrary()
+                seen = FALSE
                 for condition, body in bodies:
                     better = self.either(seen, self.computed(pick, best, body), body)
                     best = body if seen is FALSE else self.either(condition, better, best)
@@ -234,7 +239,8 @@ class SymbolicExecutor(OperatorTermBuilder):
         guard = self.any((self.no(self.all(self.here)), condition))
         for test in guard.operands(FormulaKind.ALL):
             if (place := test.cell.place) and not test.mask & 1 and self.absent(place):
-                self.awaited, guard = place, FALSE
+                self.awaited = place
+                guard = FALSE
         self.guards.append(guard)
 
     def _fork(
@@ -292,9 +298,11 @@ class SymbolicExecutor(OperatorTermBuilder):
         holders = []
         for step in stmt.place.steps:
             if isinstance(step, nodes.Key):
-                via, key = PathStep.KEY, self.value(step.key)
+                via = PathStep.KEY
+                key = self.value(step.key)
             else:
-                via, key = PathStep.ITEM, self.position(current, self.value(step.index))
+                via = PathStep.ITEM
+                key = self.position(current, self.value(step.index))
             holders.append((current, via, key))
             current = self.look_up(current, via, key, None)
         if isinstance(stmt, nodes.Assign):

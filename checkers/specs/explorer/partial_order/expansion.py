@@ -52,7 +52,8 @@ class StubbornSetExpansion:
         )
 
     def _write(self, fn: LlvmFunction) -> None:
-        native, cells = self._native, self._rules.cells
+        native = self._native
+        cells = self._rules.cells
         first = len(native.spec.actions) + len(native.bounds) + len(native.branches)
         skipped = fn.offset("%coverage", native.counters)
         again = fn.offset(skipped, 1)  # the counters of the second expansion
@@ -95,7 +96,8 @@ class _StateCellReadEmitter:
         """Store 1 plus the class of each cell, or 0 for a missing one."""
         fn = self._fn
         for number, cell in enumerate(cells):
-            target, end = fn.offset(seen, number), fn.block()
+            target = fn.offset(seen, number)
+            end = fn.block()
             fn.store(target, 0)
             value = read(fn, self._variables[cell.route[0][1]])
             for step in cell.route[1:]:
@@ -103,7 +105,9 @@ class _StateCellReadEmitter:
                 fn.branch(self._has(value, step), there, end)
                 fn.at(there)
                 value = self._part(value, step, cell)
-            word, low, high = value.raw, cell.classes[0], cell.classes[-1]
+            word = value.raw
+            low = cell.classes[0]
+            high = cell.classes[-1]
             if cell.windowed:
                 word = fn.select(fn.compare("slt", word, low), low, word)
                 word = fn.select(fn.compare("slt", high, word), high, word)
@@ -122,7 +126,8 @@ class _StateCellReadEmitter:
         return True
 
     def _part(self, value: LlvmValue, step: Step, cell: AccessPath) -> LlvmValue:
-        fn, (via, which) = self._fn, step
+        fn = self._fn
+        via, which = step
         match via:
             case PathStep.FIELD:
                 return part_named(fn, value, which)

@@ -84,8 +84,10 @@ class Formula:
         return self.parts if self.form is form else (self,)
 
 
-TRUE, FALSE = Formula(0, FormulaKind.ALL), Formula(1, FormulaKind.ANY)
-TRUE.opposite, FALSE.opposite = FALSE, TRUE
+TRUE = Formula(0, FormulaKind.ALL)
+FALSE = Formula(1, FormulaKind.ANY)
+TRUE.opposite = FALSE
+FALSE.opposite = TRUE
 
 
 def bits(mask: int) -> Iterator[int]:
@@ -178,7 +180,8 @@ class FormulaBuilder:
                 case form:
                     dual = FormulaKind.ANY if form is FormulaKind.ALL else FormulaKind.ALL
                     made = self._node(dual, parts)
-            formula.opposite, made.opposite = made, formula
+            formula.opposite = made
+            made.opposite = formula
         return formula.opposite
 
     def both(self, one: Formula, other: Formula) -> Formula:

@@ -45,7 +45,8 @@ def commute(one: StateWrite, other: StateWrite) -> bool:
 
 def spares(write: StateWrite, route: Route) -> bool:
     """True if a write only appends to a queue, and the route leads into an item of that queue."""
-    depth, shift = len(write.place.route), write.shift
+    depth = len(write.place.route)
+    shift = write.shift
     return bool(shift and not shift.dropped and route[depth:] and route[depth][0] is PathStep.ITEM)
 
 
@@ -67,7 +68,8 @@ def outcomes(terms: TermBuilder, write: StateWrite, cell: AccessPath) -> int:
     if write.shift:
         if write.shift.dropped:
             return 2 * gone - 1
-        shapes, route = [shape for item in write.shift.items for shape in item], route[1:]
+        shapes = [shape for item in write.shift.items for shape in item]
+        route = route[1:]
     mask = 0
     for step in route:
         if step == SIZE and any(isinstance(shape, UpdateTerm) for shape in shapes):

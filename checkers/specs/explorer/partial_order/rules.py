@@ -109,8 +109,11 @@ class _StubbornRuleBuilder:
                 self._transition(number, one)
 
     def _transition(self, number: int, one: TransitionEffects) -> None:
-        run, circuit, envelope = self.run, self.circuit, self.envelope
-        postponed, (disabled, enabled) = self.postponed[number], self.status[number]
+        run = self.run
+        circuit = self.circuit
+        envelope = self.envelope
+        postponed = self.postponed[number]
+        disabled, enabled = self.status[number]
         circuit.wire(disabled if one.enabled.exact else envelope.rises(one.enabled), postponed)
         fires = circuit.all(postponed, envelope.may(one.enabled))
         for item in (one.enabled, one.safe, self.defined, one.basis):
@@ -130,7 +133,8 @@ class _StubbornRuleBuilder:
 
     def add_goals(self, deadlock: bool) -> None:
         """Wire everything that the search must not miss to LOST."""
-        run, circuit = self.run, self.circuit
+        run = self.run
+        circuit = self.circuit
         goals = []
         for item in self.spec.properties:
             true = self._predicate(item.predicate)
@@ -190,7 +194,9 @@ class _StubbornRuleBuilder:
 
     def add_writes(self) -> None:
         """Wire each write to the cells, reads and writes that it touches."""
-        run, circuit, envelope = self.run, self.circuit, self.envelope
+        run = self.run
+        circuit = self.circuit
+        envelope = self.envelope
         placed = [(cell, cell.place) for cell in envelope.possible if cell.place]
         cells = WriteConflictIndex((place.route, (cell, place)) for cell, place in placed)
         self.possible = {place.route: envelope.possible[cell] for cell, place in placed}
@@ -214,7 +220,9 @@ class _StubbornRuleBuilder:
     def _widen(self, write: StateWrite, cell: AccessPath) -> None:
         """Wire a write to the classes that it makes possible."""
         classes = self.possible[cell.route]
-        circuit, done, full = self.circuit, self.done[write], (1 << len(classes)) - 1
+        circuit = self.circuit
+        done = self.done[write]
+        full = (1 << len(classes)) - 1
         amounts = growth(write, cell)
         if spares(write, cell.route):  # only a queue that lacks the item can get it
             _, position = cell.route[len(write.place.route)]

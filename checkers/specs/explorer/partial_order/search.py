@@ -48,7 +48,9 @@ def search_factory(
     compiled: CompiledCheck, deadlock: bool, deadline: Deadline, budget: WorkBudget | None = None
 ) -> tuple[Callable[..., BreadthFirstSearch], str]:
     """The constructor of the search for a check, and the reason if it does not reduce."""
-    native, spec, universe = compiled.native, compiled.native.spec, compiled.instance.universe
+    native = compiled.native
+    spec = compiled.native.spec
+    universe = compiled.instance.universe
     packed, _ = initial_states(native.addresses["initial"], native.words)
     # The rules cover only what these states reach, and `@start` may tell nodes apart.
     initial = map(native.unpack, orbits(native, packed) if compiled.symmetric else packed)

@@ -74,8 +74,11 @@ class _StubbornSelectEmitter:
         header = {name: self.at("%tables", n) for n, name in enumerate((*_SIZES, *_LISTS))}
         self.sizes = {name: header[name] for name in _SIZES}
         self.lists = {name: fn.offset("%tables", header[name]) for name in _LISTS}
-        self.needs, self.queue = "%scratch", fn.offset("%scratch", self.sizes["gates"])
-        self.head, self.tail, self.skipped = fn.slot(), fn.slot(), fn.slot()
+        self.needs = "%scratch"
+        self.queue = fn.offset("%scratch", self.sizes["gates"])
+        self.head = fn.slot()
+        self.tail = fn.slot()
+        self.skipped = fn.slot()
 
     def at(self, words: Pointer, index: Word) -> Word:
         """Load an item."""
@@ -103,7 +106,8 @@ class _StubbornSelectEmitter:
 
     def outputs(self, position: Word, *, undo: bool = False) -> None:
         """Send the signals of a gate in the queue, or take them back."""
-        fn, gate = self.fn, self.at(self.queue, position)
+        fn = self.fn
+        gate = self.at(self.queue, position)
         first, last = (self.at(self.lists["starts"], fn.add(gate, n)) for n in (0, 1))
 
         def send(index: Word, _: str) -> None:
@@ -137,7 +141,10 @@ class _StubbornSelectEmitter:
 
     def describe(self) -> None:
         """Reset the circuit, and send the signals that describe the state."""
-        fn, at, lists, sizes = self.fn, self.at, self.lists, self.sizes
+        fn = self.fn
+        at = self.at
+        lists = self.lists
+        sizes = self.sizes
 
         def cell(n: Word, _: str) -> None:
             self.signal(at(lists["classes"], fn.add(at(lists["firsts"], n), at("%seen", n))))
@@ -161,7 +168,8 @@ class _StubbornSelectEmitter:
         """Try to postpone a transition. One that fails now would fail after later ones too."""
         fn = self.fn
         number = fn.sub(fn.sub(self.sizes["transitions"], 1), turn)
-        gate, before = fn.add(number, POSTPONED), fn.load(self.tail)
+        gate = fn.add(number, POSTPONED)
+        before = fn.load(self.tail)
         skip = self.mark("%verdicts", number, marks.SKIP)
 
         def take_back() -> None:

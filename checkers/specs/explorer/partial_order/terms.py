@@ -86,7 +86,9 @@ def arbitrary() -> Term:
     return {OpaqueTerm(NOTHING): TRUE}
 
 
-YES, NO, EMPTY = constant(True), constant(False), constant(frozenset())
+YES = constant(True)
+NO = constant(False)
+EMPTY = constant(frozenset())
 
 
 def type_at(kind: types.Type | None, step: Step) -> types.Type | None:
@@ -279,7 +281,8 @@ class TermBuilder(FormulaBuilder):
 
     def _of_queue(self, queue: QueueTerm, step: Step) -> Term:
         via, at = step
-        base, items = queue.base or constant(()), queue.items
+        base = queue.base or constant(())
+        items = queue.items
         stored = self.part_of(base, (via, at + queue.dropped)) if via is PathStep.ITEM else {}
         cases = []
         for size, condition in self.listed(self.part_of(base, (PathStep.SIZE, None))).items():

@@ -82,7 +82,8 @@ class StateGraph:
 
     def labels(self, number: int) -> list[Label]:
         """The labels of the edges out of a state, in order."""
-        start, end = self.first[number], self.first[number + 1]
+        start = self.first[number]
+        end = self.first[number + 1]
         if start == end:
             return []
         labelled = self._expansion.labelled
@@ -96,7 +97,8 @@ class StateGraph:
     @cached_property
     def _successors(self) -> Callable[[int], Rows]:
         """The successors of the block of states that begins at a number."""
-        expand, rows = self._expansion, self._rows[: self.expanded]
+        expand = self._expansion
+        rows = self._rows[: self.expanded]
         return lru_cache(_PART // _BLOCK)(lambda first: expand(rows[first : first + _BLOCK])[0])
 
     def noted(self, native: NativeSpec) -> Iterator[Rows]:
@@ -135,7 +137,8 @@ def _evaluated_traps(compiled: CompiledCheck, search: BreadthFirstSearch) -> lis
     Raises OutOfCapacity if a lack of provisional capacity is what stopped it.
     """
     ends: list[State | Trap] = []
-    evaluator, hit = compiled.instance.evaluator(), search.findings[0]
+    evaluator = compiled.instance.evaluator()
+    hit = search.findings[0]
     try:
         if hit.kind is HitKind.INITIAL_TRAP:
             ends += evaluator.initial_states()
@@ -160,7 +163,9 @@ def _expanded(
     """The graph of the states that a search has found."""
     numbering = _StateNumbering(rows)
     none = np.zeros(0, np.int64)
-    degrees, actions, targets = [none], [none], [none]
+    degrees = [none]
+    actions = [none]
+    targets = [none]
     for start in range(0, len(rows), _PART):
         part = rows[start : start + _PART]
         successors, counts = expand(part)

@@ -115,7 +115,8 @@ class LabelledStepper:
 
     def label(self, action: int, words: Sequence[int]) -> Label:
         """The label of the step of an action that led to a successor."""
-        notes, codec = self._notes[action], self.native.codec
+        notes = self._notes[action]
+        codec = self.native.codec
         about = notes.action
         parameters = tuple(
             (parameter.name, codec.value(words, variable.name))

@@ -56,7 +56,8 @@ def find_reachable(
 
 def _level(search: BreadthFirstSearch, words: Words) -> int | None:
     """The level on which a state was found; None where it was not."""
-    size, start = 8 * len(words), 0
+    size = 8 * len(words)
+    start = 0
     wanted = bytes((ctypes.c_uint64 * len(words))(*words))
     for part in search.space.every_state():
         found = part.find(wanted)

@@ -25,16 +25,19 @@ class _CountingExpander:
     """
 
     def __init__(self, native: NativeSpec) -> None:
-        self._call, self._words = EXPAND(native.addresses["expand"]), native.words
+        self._call = EXPAND(native.addresses["expand"])
+        self._words = native.words
         self._limit = RAW_LIMIT
         self._out = (ctypes.c_uint64 * (self._limit * self._words))()
         self._given = (ctypes.c_char * (8 * self._words))()
-        self._counts, self._trap = (ctypes.c_int64 * native.counters)(), ctypes.c_int64()
+        self._counts = (ctypes.c_int64 * native.counters)()
+        self._trap = ctypes.c_int64()
         self._found = 0
 
     def counts(self, state: bytes) -> ctypes.Array[ctypes.c_int64]:
         """Expand a packed state, and return its counters. The next call overwrites them."""
-        self._given.raw, at = state, ctypes.addressof
+        self._given.raw = state
+        at = ctypes.addressof
         while True:
             ctypes.memset(self._counts, 0, ctypes.sizeof(self._counts))
             self._trap.value = 0
@@ -58,7 +61,9 @@ class ShortestRunFinder:
     """Finds the runs by the counters of `expand`. Those near the start come first."""
 
     def __init__(self, compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
-        self._compiled, self._search, native = compiled, search, compiled.native
+        self._compiled = compiled
+        self._search = search
+        native = compiled.native
         self._expand = _CountingExpander(native)
         self._names = [one.name for one in native.spec.actions]
         first = len(self._names) + len(native.bounds)
@@ -83,7 +88,9 @@ class ShortestRunFinder:
 
     def _first_states(self, deadline: Deadline) -> Iterator[tuple[str, Words, int]]:
         """For each counter, its action, and the first state that it counts in with its level."""
-        left, start, words = dict(self._taken), 0, self._compiled.native.words
+        left = dict(self._taken)
+        start = 0
+        words = self._compiled.native.words
         while left and not deadline.is_over:
             start = max(start, min(self._search.uncounted.get(one, 0) for one in left))
             if start >= self._ends[-1]:
@@ -118,7 +125,8 @@ class ShortestRunFinder:
 
     def _steps(self, state: Words) -> Iterable[tuple[str, Words]]:
         """The actions and targets of the steps out of a stored state, or out of a renaming."""
-        compiled, counts = self._compiled, self._expand.counts(packed([state]))
+        compiled = self._compiled
+        counts = self._expand.counts(packed([state]))
         if self._expand.has_trapped():  # narrow code can lack room in another order of nodes
             steps = compiled.instance.evaluator().successors(compiled.unpack(state))
             return [

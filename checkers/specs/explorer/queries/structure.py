@@ -57,7 +57,8 @@ class _NameIndependentDigest(FingerprintWriter):
     def spec(self, spec: nodes.SpecIR, mapping: dict[str, Any] | None = None) -> None:
         """Append a spec. Of an abstract one, `mapping` says what its variables stand for."""
         outer = self._variables, self._declared
-        self._variables, self._declared = {}, {item.name: item for item in spec.variables}
+        self._variables = {}
+        self._declared = {item.name: item for item in spec.variables}
         self.names.append(spec.name)
         self.body("start", spec.start)
         self.body("constraint", spec.constraint)
@@ -76,7 +77,8 @@ class _NameIndependentDigest(FingerprintWriter):
 
     def body(self, what: str, item: object) -> None:
         """Append a part that has locals of its own."""
-        outer, self._locals = self._locals, {}
+        outer = self._locals
+        self._locals = {}
         self.out.append(what)
         self.write(item)
         self._locals = outer

@@ -397,5 +397,6 @@ class StateLayout:
         """The layout with more variables, in words behind those that are there."""
         others = StateLayout.of(variables)
         moved = {n: replace(p, word=p.word + self.words) for n, p in others.parts.items()}
-        words, bits = self.words + others.words, self.bits + others.bits
+        words = self.words + others.words
+        bits = self.bits + others.bits
         return StateLayout(self.parts | moved, words, bits)

@@ -32,12 +32,15 @@ from ..jit.functions import SpecEntryPoints
 from . import interface
 from .disk import blaming, write_at
 
-FORMAT, VERSION = "quorate checkpoint", 2
+FORMAT = "quorate checkpoint"
+VERSION = 2
 EVERY = 60.0
 """Seconds between two saves, at least."""
 
-_SUMMARY, _STATES = "checkpoint.json", "states"
-_CHECKSUM, _HEADER = struct.Struct("<I"), struct.Struct("<HHQQ")
+_SUMMARY = "checkpoint.json"
+_STATES = "states"
+_CHECKSUM = struct.Struct("<I")
+_HEADER = struct.Struct("<HHQQ")
 _LONGEST_SUMMARY = 1 << 26
 
 
@@ -121,7 +124,8 @@ class Checkpoint:
         if self.has_begun or self.summary.get("search") != identity:
             self.summary = {}
         self._start = self._length = self.summary.get("start", self._kept)
-        self._identity, self._saved = identity, []
+        self._identity = identity
+        self._saved = []
         self.has_begun = True
 
     # Saving
@@ -134,7 +138,8 @@ class Checkpoint:
         """Add the closed levels. If that fails, the last save stays and a warning says so."""
         if self.levels and not self._saved:
             return  # it was not restored as a whole
-        saved, before = list(self._saved or [interface.SavedCounts()] * space.parts), self.failure
+        saved = list(self._saved or [interface.SavedCounts()] * space.parts)
+        before = self.failure
         try:
             with blaming(self.folder):
                 length = self._append(space.records(saved))
@@ -143,7 +148,9 @@ class Checkpoint:
                 summary |= {"parts": space.parts, "levels": len(space.levels)}
                 summary |= {"start": self._start, "length": length}
                 self._replace({**summary, "counters": counters, "notes": notes})
-            self._saved, self._length, self.failure = saved, length, ""
+            self._saved = saved
+            self._length = length
+            self.failure = ""
         except (interface.StateStoreError, MemoryError) as error:
             self.failure = f"the checkpoint was not saved: {str(error) or 'out of memory'}"
             if self.failure != before:
@@ -167,7 +174,8 @@ class Checkpoint:
             file.flush()
             sync(file.fileno())
         new.replace(self.folder / _SUMMARY)
-        self.summary, self._kept = summary, summary["length"]
+        self.summary = summary
+        self._kept = summary["length"]
         self.can_be_resumed = self.levels > 0
         with suppress(OSError):  # it counts from now on, whatever follows
             folder = os.open(self.folder, os.O_RDONLY)
@@ -207,11 +215,13 @@ class Checkpoint:
         counts[code.first_branch : code.first_branch] = [0] * (code.counters - len(counts))
         counters = interface.ExpandCounters(**summary["counters"] | {"coverage": counts})
         self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
-        self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
+        self._length = summary["length"]
+        self._tried = (self.levels, Deadline(self._every))
         return dict(summary["notes"])
 
     def _records(self, length: int) -> Iterator[interface.SavedStateBlock]:
-        at, head = self._start, _CHECKSUM.size + _HEADER.size
+        at = self._start
+        head = _CHECKSUM.size + _HEADER.size
         with blaming(self.folder):
             if os.fstat(self._states).st_size < length:
                 raise self._damaged(_STATES)

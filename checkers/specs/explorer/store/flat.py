@@ -37,7 +37,8 @@ class FlatStates:
         self._size = 8 * pool.functions.words
         self._rows = reserve_region(self._size * rows_for(most, pool) + 8 * c.LINE)
         self._blocks = AlignedBuffer(1)
-        pool[c.ROWS], pool[c.ROW_BLOCKS] = self._rows.address, self._blocks.address
+        pool[c.ROWS] = self._rows.address
+        pool[c.ROW_BLOCKS] = self._blocks.address
 
     def decode(self, worker: SearchWorker, keys: KeyArray, states: int) -> None:
         """Write the states of keys."""
@@ -47,15 +48,19 @@ class FlatStates:
         """Some of the rows, of which a few may be empty."""
         count = self.bytes() // self._size
         rows = sorted(random.Random(0).sample(range(count), min(count, most)))
-        first, size = self._rows.address, self._size
+        first = self._rows.address
+        size = self._size
         return b"".join(ctypes.string_at(first + size * row, size) for row in rows)
 
     def retire(self) -> None:
         """Leave the states of the workers' batches to the tree, as if they were held."""
         self._pool[c.ROWS] = 0
         for worker in self._pool.workers:
-            worker[c.HELD_FROM], worker[c.HELD] = worker[c.PENDING], worker[c.FILL]
-            worker[c.PENDING], worker[c.FILL], worker[c.RAW] = 0, 0, worker[c.RAW_START]
+            worker[c.HELD_FROM] = worker[c.PENDING]
+            worker[c.HELD] = worker[c.FILL]
+            worker[c.PENDING] = 0
+            worker[c.FILL] = 0
+            worker[c.RAW] = worker[c.RAW_START]
 
     def bytes(self) -> int:
         """The memory in use."""

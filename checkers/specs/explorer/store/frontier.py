@@ -26,12 +26,14 @@ class PackedFrontier:
         """Go on with the last closed level of the runs."""
         self._waiting = self._stored.runs.levels[-1][::-1]
         if self._retired:
-            self._retired, self.bytes = [], 0
+            self._retired = []
+            self.bytes = 0
 
     def keep_arenas(self, table: VisitedTable) -> None:
         """Take over the arenas of a table, with the keys on offer, until the level ends."""
         self.bytes = 8 * table.count()
-        self._retired, self.is_idle = table.retire(), False
+        self._retired = table.retire()
+        self.is_idle = False
 
     def count(self) -> int:
         """The number of states that no worker has taken yet."""
@@ -45,7 +47,8 @@ class PackedFrontier:
         """Unpack a segment of the frontier for each worker, unless keys are still on offer."""
         if not (self.is_idle and self._waiting):
             return
-        pool, sorter = self._pool, self._stored.sorter
+        pool = self._pool
+        sorter = self._stored.sorter
         segments = [self._waiting.pop() for _ in range(min(len(pool.workers), len(self._waiting)))]
         size = 8 * (max(segment.count for segment in segments) + c.PADDING)
         if len(self._offered) < len(segments) or self._offered[0].size < size:
@@ -61,7 +64,8 @@ class PackedFrontier:
 
     def release(self) -> None:
         """Free the memory of the keys that were on offer."""
-        self._offered, self.bytes = [], 0
+        self._offered = []
+        self.bytes = 0
 
     def clear(self) -> None:
         """Forget the level, which is in the table again."""

@@ -64,13 +64,15 @@ def cut_at_levels(
     sizes: Iterable[int], states: Iterable[bytes], words: int
 ) -> Iterator[Iterator[bytes]]:
     """The pieces of each level. Those of a level have to be taken before the next."""
-    pieces, rest = iter(states), memoryview(b"")
+    pieces = iter(states)
+    rest = memoryview(b"")
 
     def level(left: int) -> Iterator[bytes]:
         nonlocal rest
         while left:
             rest = rest or memoryview(next(pieces))
-            piece, rest = rest[:left], rest[left:]
+            piece = rest[:left]
+            rest = rest[left:]
             left -= len(piece)
             yield bytes(piece)
 

@@ -79,7 +79,9 @@ class FinishedBfsLevels:
 
     def add_new(self, ranges: Sequence[SortedKeyRange], most: int | None) -> ExpandStatus | None:
         """Add the new ones of sorted keys to the open level, and check their states."""
-        pool, sorter, runs = self._pool, self.sorter, self.runs
+        pool = self._pool
+        sorter = self.sorter
+        runs = self.runs
         pool.map(lambda worker, keys: sorter.subtract(worker, keys, runs.index), ranges)
         new = sum(keys.count for keys in ranges)
         left = new if most is None else most - self.total - self.open_count()
@@ -188,23 +190,28 @@ class FinishedBfsLevels:
 
     def states(self, numbers: Sequence[int]) -> bytes:
         """See `StateStore`."""
-        wanted, done, start = AlignedBuffer(len(numbers)), 0, 0
+        wanted = AlignedBuffer(len(numbers))
+        done = 0
+        start = 0
         for piece in self.pieces():
             end = start + (piece.size if isinstance(piece, KeyArray) else piece.count)
             here = numbers[done : bisect_left(numbers, end, done)]
             for keys in self.opened([piece] if here else []):
                 view = (ctypes.c_int64 * keys.size).from_address(keys.address)
                 wanted.words[done : done + len(here)] = [view[number - start] for number in here]
-            done, start = done + len(here), end
+            done = done + len(here)
+            start = end
         return self.rows(KeyArray(wanted.address, len(numbers)))
 
     def look_for_predecessor(self, target: Words, level: int, count: int) -> None:
         """Let `count` workers search a level for a step to `target`, which becomes a finding."""
-        pool, pieces = self._pool, list(self.pieces(level, level))
+        pool = self._pool
+        pieces = list(self.pieces(level, level))
 
         def scan(worker: SearchWorker) -> bool:
             worker.put(c.TARGET, target)
-            kernel, own = pool.kernels["predecessor"], self.opened(pieces[worker.number :: count])
+            kernel = pool.kernels["predecessor"]
+            own = self.opened(pieces[worker.number :: count])
             return all(kernel(worker.address, *keys) != c.OVERFULL for keys in own)
 
         while not all(pool.each(scan, count)):  # a limit has kept some states from being expanded
@@ -235,7 +242,8 @@ class FinishedBfsLevels:
 
     def better_shape(self) -> Shape | None:
         """A shape that would make the tree much smaller, if there seems to be one."""
-        is_first, total = self._trees == 1, self.total
+        is_first = self._trees == 1
+        total = self.total
         if self.tree is None or not (is_first or self.tree.nodes > total // 16):
             return None
         count = min(total, SAMPLE, max(256, _SAMPLED // self._words))
@@ -250,7 +258,8 @@ class FinishedBfsLevels:
         `most` bytes of new runs stay in memory. Nothing changes if memory or disk run out.
         Returns the bytes that were held beside the new tree and runs.
         """
-        tree, runs = self.tree, self.runs
+        tree = self.tree
+        runs = self.runs
         assert tree is not None
         tree.rest()
         try:
@@ -260,7 +269,8 @@ class FinishedBfsLevels:
                 return tree.bytes() + runs.bytes
             return self._recode_arenas(tree)
         except (MemoryError, StateStoreError):
-            self.tree, self.runs = tree, runs
+            self.tree = tree
+            self.runs = runs
             tree.resume()
             return 0
 
@@ -290,7 +300,8 @@ class FinishedBfsLevels:
 
     def _recode(self, old: StateCompressionTree | FlatStates, keys: KeyArray) -> None:
         assert self.tree is not None
-        worker, states = self._pool.workers[0], AlignedBuffer(max(_PIECE // 8, self._words))
+        worker = self._pool.workers[0]
+        states = AlignedBuffer(max(_PIECE // 8, self._words))
         for part in self._cut(keys):
             old.decode(worker, part, states.address)
             done = 0
@@ -305,7 +316,8 @@ class FinishedBfsLevels:
 
     def records(self, part: int, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
         """See `StateStore`. These states are the part with that number."""
-        known, tree = saved[part], self.tree
+        known = saved[part]
+        tree = self.tree
         if tree is not None:
             if known.tree != self._trees:
                 known = SavedCounts()

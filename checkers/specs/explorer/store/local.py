@@ -133,7 +133,8 @@ class LocalStateStore:
         self, sizes: Sequence[int], states: Iterable[bytes], counters: ExpandCounters
     ) -> None:
         """See `StateStore`. Thin levels are added as one, which is divided afterwards."""
-        pool, functions = self._pool, self._pool.functions
+        pool = self._pool
+        functions = self._pool.functions
         as_one = self._reorganizer.are_thin(sizes)
         pool.use(replace(functions, predicates=0, constraint=0))
         try:
@@ -188,7 +189,9 @@ class LocalStateStore:
 
     def _work(self, states: int, levels: int, most: int | None) -> ExpandStatus:
         """One call of the kernels, and what they ask for."""
-        pool, table, packed = self._pool, self._table, self._stored.packed
+        pool = self._pool
+        table = self._table
+        packed = self._stored.packed
         left = None if most is None else most - self.distinct()
         if packed and left is not None:
             # Only a flush tells how many of the table's keys are new.
@@ -246,14 +249,17 @@ class LocalStateStore:
             if self._stored.runs.open:
                 self._stored.close_level()
         elif any(keys.size for keys in self._table.fresh()):
-            self._pool[c.OPEN], self._pool[c.LEVEL_LIMIT] = 0, 1
+            self._pool[c.OPEN] = 0
+            self._pool[c.LEVEL_LIMIT] = 1
             self._pool.run("advance", 0)
             self._stored.note_levels()
 
     # Memory
 
     def _grow_table(self, most: int | None) -> ExpandStatus:
-        table, packed, flat = self._table, self._stored.packed, self._stored.flat
+        table = self._table
+        packed = self._stored.packed
+        flat = self._stored.flat
         if flat is not None:
             if table.capacity < flat.most and not table.lacks_addresses():
                 table.resize(min(4 * table.capacity, flat.most))

@@ -60,7 +60,8 @@ class BfsLevelCompactor:
 
     def prepare_level(self) -> None:
         """Size the caches for the next level, and empty the table if levels are packed."""
-        stored, (low, high) = self._stored, _REMEMBERED
+        stored = self._stored
+        low, high = _REMEMBERED
         size = min(max(low, stored.total // 4), high, self._memory.budget // (16 * self._pool.most))
         for worker in self._pool.workers:
             worker.remember_steps(size)
@@ -69,8 +70,10 @@ class BfsLevelCompactor:
 
     def review(self) -> None:
         """Between two levels: see whether the states are better kept in another way."""
-        stored, due = self._stored, self.is_due or self._stored.packed
-        self.is_due, self.candidates = False, 0
+        stored = self._stored
+        due = self.is_due or self._stored.packed
+        self.is_due = False
+        self.candidates = 0
         if due and stored.total >= self._reshape_at:
             self._reshape_at = _AGAIN * stored.total
             self._reshape()
@@ -93,7 +96,8 @@ class BfsLevelCompactor:
 
     def _is_deep(self) -> bool:
         """True if thin levels have cost about as much as unpacking all would, and they fit."""
-        sizes, total = self._stored.sizes, self._stored.total
+        sizes = self._stored.sizes
+        total = self._stored.total
         if len(sizes) <= DEEP or 4 * BROAD * sizes[-1] > total:
             return False
         paid = BROAD * (total - sum(sizes[: DEEP // 2])) + _LEVEL * len(sizes)
@@ -105,7 +109,8 @@ class BfsLevelCompactor:
 
     def are_thin(self, sizes: Sequence[int]) -> bool:
         """True if levels are best kept in the table, and fit even if their states share nothing."""
-        total, size = sum(sizes), 3 * tables.COST + _UNSHARED * self._pool.functions.words
+        total = sum(sizes)
+        size = 3 * tables.COST + _UNSHARED * self._pool.functions.words
         return total < _LEVEL * len(sizes) and self._fit(total, size)
 
     def _unpack(self) -> None:
@@ -131,7 +136,8 @@ class BfsLevelCompactor:
 
         These and the keys on offer stay where they are until the level ends.
         """
-        table, self.is_overdue = self._table, False
+        table = self._table
+        self.is_overdue = False
         self._memory.note_peak()
         table.release()
         self._stored.pack(self._memory.available() // 4)

@@ -112,7 +112,8 @@ class SortedKeyRuns:
 
     def _merged(self, runs: list[Run]) -> Iterator[list[SortedKeySegment]]:
         """Unpack segments in the order of their first keys, and pack what none can come before."""
-        sorter, home = self._sorter, SpillFile(self.home.folder)  # whose file goes with the run
+        sorter = self._sorter
+        home = SpillFile(self.home.folder)  # whose file goes with the run
         todo = sorted((one for run in runs for one in run), key=lambda one: -one.first)
         piece = max(one.count for one in todo)
         most = min(sum(one.count for one in todo), (2 * len(runs) + 1) * piece)

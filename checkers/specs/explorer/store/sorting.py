@@ -76,7 +76,8 @@ class KeySorter:
 
         There is at most one source for each worker. `scratch` gives the address of so many bytes.
         """
-        pool, spread = self._pool, self.kernels["spread"]
+        pool = self._pool
+        spread = self.kernels["spread"]
         bounds = _bounds(sources, len(pool.workers))
         places = [AlignedBuffer(len(bounds)) for _ in sources]
 
@@ -104,7 +105,8 @@ class KeySorter:
         copy(first)
 
         def sort(worker: SearchWorker, part: int) -> SortedKeyRange:
-            keys, count = first + 8 * starts[part], counts[part]
+            keys = first + 8 * starts[part]
+            count = counts[part]
             spare = keys + 8 * starts[-1]
             done = self.kernels["sort"](keys, count, spare, self._buffer(worker))
             marks = keys + spare - done
@@ -116,7 +118,9 @@ class KeySorter:
         self, worker: SearchWorker, keys: SortedKeyRange, runs: Iterable[Sequence[SortedKeySegment]]
     ) -> None:
         """Remove the keys that are in some runs. Raises StateStoreError."""
-        mark, view, buffer = self.kernels["mark"], keys.view(), self._buffer(worker)
+        mark = self.kernels["mark"]
+        view = keys.view()
+        buffer = self._buffer(worker)
         for run in runs if keys.count else ():
             for segment in run[bisect_left(run, view[0], key=lambda one: one.last) :]:
                 if segment.first > view[-1]:
@@ -130,13 +134,16 @@ class KeySorter:
         """The segments of a range, of about equal sizes."""
         if not keys.count:
             return []
-        pieces, view, segments = -(-keys.count // self.most), keys.view(), []
+        pieces = -(-keys.count // self.most)
+        view = keys.view()
+        segments = []
         out = reserve_region(9 * (keys.count // pieces + c.PADDING), large_pages=False)
         for piece in range(pieces):
             start, end = (keys.count * (piece + k) // pieces for k in (0, 1))
             size = self.kernels["pack"](keys.keys + 8 * start, end - start, out.address)
             data = ctypes.string_at(out.address, size)
-            first, last = view[start], view[end - 1]
+            first = view[start]
+            last = view[end - 1]
             segments.append(SortedKeySegment(first, last, end - start, size, data, home))
         return segments
 

@@ -63,11 +63,14 @@ class VisitedTable:
         """Give a worker an empty arena."""
         arena = MemoryRegion(8 * affordable(self.most, 8 * self._pool.most), large_pages=True)
         self._arenas[worker.number : worker.number + 1] = [arena]
-        worker[c.ARENA], worker[c.COUNT], worker[c.LEVEL_END] = arena.address, 0, 0
+        worker[c.ARENA] = arena.address
+        worker[c.COUNT] = 0
+        worker[c.LEVEL_END] = 0
 
     def retire(self) -> list[MemoryRegion]:
         """Give all workers new arenas, and return the old ones."""
-        old, self._kept = list(self._arenas), 0
+        old = list(self._arenas)
+        self._kept = 0
         for worker in self._pool.workers:
             self.equip(worker)
         return old

@@ -60,7 +60,8 @@ class StateCompressionTree:
         self._searching.append(worker[c.TREE])
 
     def _block(self) -> int:
-        leaves, batch = self._leaves, self._batch
+        leaves = self._leaves
+        batch = self._batch
         sizes = {c.TREE_VALUES: leaves, c.TREE_OPENED: leaves, c.TREE_STAGED: leaves * batch}
         sizes |= {c.TREE_STALE: leaves * (batch + 2) // 2, c.TREE_WORK: 2 * batch}
         block, *buffers = map(AlignedBuffer, (c.TREE_FIELDS, *sizes.values()))
@@ -68,7 +69,8 @@ class StateCompressionTree:
             ctypes.memmove(block.address, self._blocks[0][0].address, 8 * c.TREE_FIELDS)
         for field, buffer in zip(sizes, buffers, strict=True):
             block.words[field] = buffer.address
-        block.words[c.TREE_FILL], block.words[c.TREE_BATCH] = 0, batch
+        block.words[c.TREE_FILL] = 0
+        block.words[c.TREE_BATCH] = batch
         block.words[c.TREE_LEAVES] = self._leaves
         block.words[c.TREE_SHAPE] = self._layout.buffer_info()[0]
         block.words[c.TREE_PAIRS] = self._pairs.address
@@ -98,10 +100,12 @@ class StateCompressionTree:
             self._index = None  # so that there are never two
             self._index = reserve_region(4 * slots, large_pages=4 * slots > _LARGE // 4)
             for block, *_ in self._blocks:
-                block.words[c.TREE_INDEX], block.words[c.TREE_SLOTS] = self._index.address, slots
+                block.words[c.TREE_INDEX] = self._index.address
+                block.words[c.TREE_SLOTS] = slots
                 block.words[c.TREE_TAGS] = (1 << 32) - (1 << (self._capacity + 1).bit_length())
                 block.words[c.TREE_LIMIT] = self._capacity - self._margin
-        new, enter = self.nodes - start, self._pool.kernels["index_pairs"]
+        new = self.nodes - start
+        enter = self._pool.kernels["index_pairs"]
         count = len(self._searching) if new > FIRST else 1
 
         def share(worker: SearchWorker) -> None:
@@ -161,7 +165,8 @@ def _laid_out(shape: Shape) -> array[int]:
     for node, (high, low) in enumerate(shape, leaves):
         inner.append(1 + inner[high] + inner[low])
         at = c.SHAPE_FIELDS * node
-        table[at + c.SHAPE_HIGH], table[at + c.SHAPE_LOW] = high, low
+        table[at + c.SHAPE_HIGH] = high
+        table[at + c.SHAPE_LOW] = low
         table[at + c.SHAPE_SKIP] = inner[node] if inner[node] >= _WORTH_SKIPPING else 0
         for child in (high, low):
             table[c.SHAPE_FIELDS * child + c.SHAPE_PARENT] = node

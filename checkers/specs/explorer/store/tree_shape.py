@@ -39,7 +39,8 @@ def balanced(words: int, hidden_words: int = 0) -> Shape:
 
 def fitted(sample: bytes, words: int, hidden_words: int = 0) -> Shape:
     """A shape for states like these."""
-    join, halves = _ColumnPairNumbering(len(sample) // (8 * words)), array("I", sample)
+    join = _ColumnPairNumbering(len(sample) // (8 * words))
+    halves = array("I", sample)
     every = []
     for leaf in range(2 * words):
         values = halves[leaf :: 2 * words]
@@ -68,7 +69,8 @@ def _joined(
     trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
     while len(trees) > 1:
         trees.sort()
-        one, best = trees.pop(0), None
+        one = trees.pop(0)
+        best = None
         for place, other in enumerate(trees[:_PARTNERS]):
             if best is not None and other.distinct >= best[0]:
                 break
@@ -85,9 +87,11 @@ def _joined(
 
 def nodes_for(shape: Shape, sample: bytes, states: int) -> float:
     """An estimate of the pairs that a tree of a shape needs for so many states like these."""
-    leaves, halves = len(shape) + 1, array("I", sample)
+    leaves = len(shape) + 1
+    halves = array("I", sample)
     count = len(halves) // leaves
-    join, total = _ColumnPairNumbering(count), 0.0
+    join = _ColumnPairNumbering(count)
+    total = 0.0
     values = {leaf: halves[leaf::leaves] for leaf in range(leaves)}
     for node, (high, low) in enumerate(shape[:-1], leaves):
         distinct, values[node] = join(values.pop(high), values.pop(low))
@@ -119,11 +123,13 @@ def _halved(leaves: Sequence[_CompressionTreeSample]) -> _CompressionTreeSample:
 
 
 def _numbered(root: _CompressionTreeSample) -> Shape:
-    order, todo = [], [root]
+    order = []
+    todo = [root]
     while todo:
         order.append(tree := todo.pop())
         todo += tree.children
-    numbers, shape = {}, list[tuple[int, int]]()
+    numbers = {}
+    shape = list[tuple[int, int]]()
     for tree in reversed(order):
         numbers[id(tree)] = root.leaves + len(shape) if tree.children else tree.first
         if tree.children:

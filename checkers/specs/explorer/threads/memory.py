@@ -30,7 +30,8 @@ def memory_budget(workers: int, asked: int | None) -> int:
     """Bytes for the data of a search. `ulimit` counts reservations, so it overrules `asked`."""
     if free_memory() < _SHARE * machine_memory():
         gc.collect()  # an earlier search may still hold its reservations
-    free, addresses = free_memory(), free_addresses()
+    free = free_memory()
+    addresses = free_addresses()
     most = asked or int(_SHARE * max(free - _BESIDE, free // 8))
     if addresses is not None:
         most = min(most, int(_SHARE * max(addresses - _BESIDE - workers * _STACK, addresses // 8)))
@@ -112,4 +113,5 @@ class MemoryRegion:
 
     def release(self) -> None:
         """Return the memory to the system. The address is invalid from now on."""
-        self._map, self.size = None, 0
+        self._map = None
+        self.size = 0

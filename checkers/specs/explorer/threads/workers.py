@@ -67,7 +67,9 @@ class SearchWorker:
         self.address = self._block.address
         self._words = words
         self._keep: dict[object, AlignedBuffer] = {}
-        self[c.WORKER], self[c.WORDS], self[c.COUNTERS] = number, words, functions.counters
+        self[c.WORKER] = number
+        self[c.WORDS] = words
+        self[c.COUNTERS] = functions.counters
         self[c.PREDICATE_COUNT] = functions.predicate_count
         self[c.STEP_COUNT] = functions.step_count
         self[c.REFINEMENTS] = len(functions.refinements)
@@ -106,10 +108,12 @@ class SearchWorker:
 
     def _buffer(self, field: int, words: int) -> None:
         """Point a field at a new buffer, which begins like the one before."""
-        old, new = self._keep.get(field), AlignedBuffer(words)
+        old = self._keep.get(field)
+        new = AlignedBuffer(words)
         if old is not None:
             ctypes.memmove(new.address, old.address, 8 * len(old.words))
-        self._keep[field], self[field] = new, new.address
+        self._keep[field] = new
+        self[field] = new.address
 
     def _equip_refinements(self, functions: SpecEntryPoints) -> None:
         self._buffer(c.REFINEMENT_TABLE, c.REFINEMENT_FIELDS * len(functions.refinements))
@@ -129,9 +133,12 @@ class SearchWorker:
 
     def use(self, functions: SpecEntryPoints) -> None:
         """Call these functions from now on."""
-        self[c.EXPAND], self[c.UNBOUNDED] = functions.expand, functions.unbounded
-        self[c.CONSTRAINT], self[c.CANONICAL] = functions.constraint, functions.canonical
-        self[c.STEPS], self[c.PREDICATES] = functions.steps, functions.predicates
+        self[c.EXPAND] = functions.expand
+        self[c.UNBOUNDED] = functions.unbounded
+        self[c.CONSTRAINT] = functions.constraint
+        self[c.CANONICAL] = functions.canonical
+        self[c.STEPS] = functions.steps
+        self[c.PREDICATES] = functions.predicates
         table = self.words_of(c.REFINEMENT_TABLE)
         for number, item in enumerate(functions.refinements):
             table[number * c.REFINEMENT_FIELDS + c.REFINEMENT_ABSTRACT] = item.abstract
@@ -147,7 +154,8 @@ class SearchWorker:
     def reserve_successors(self, successors: int) -> None:
         """Room for that many successors of one state."""
         self[c.RAW_LIMIT] = successors
-        before, listed = self[c.RAW_START], self[c.FILL if self[c.ROWS] else c.HELD]
+        before = self[c.RAW_START]
+        listed = self[c.FILL if self[c.ROWS] else c.HELD]
         self._buffer(c.RAW_START, (successors + c.ROW_BATCH) * self._words)
         self._buffer(c.HELD_LIST, successors + c.ROW_BATCH)
         moved = self[c.RAW_START] - before
@@ -168,7 +176,8 @@ class SearchWorker:
 
     def ended_levels(self) -> list[int]:
         """Take the positions in the arena at which levels ended since the last call."""
-        count, self[c.LEVEL_COUNT] = self[c.LEVEL_COUNT], 0
+        count = self[c.LEVEL_COUNT]
+        self[c.LEVEL_COUNT] = 0
         return list(self.words_of(c.LEVEL_ENDS)[:count])
 
     def findings(self) -> Candidates:
@@ -178,14 +187,16 @@ class SearchWorker:
         return dict(self._taken())
 
     def _taken(self) -> Iterator[tuple[tuple[int, int], ViolationCandidate]]:
-        words, size = self._words, c.finding_words(self._words)
+        words = self._words
+        size = c.finding_words(self._words)
         for table, count in self._findings.items():
             entries = self.words_of(table)
             for number in range(count):
                 if entries[size * number]:
                     entries[size * number] = 0
                     entry = (ctypes.c_uint64 * size).from_address(self[table] + 8 * size * number)
-                    before, after = tuple(entry[2 : 2 + words]), tuple(entry[2 + words :])
+                    before = tuple(entry[2 : 2 + words])
+                    after = tuple(entry[2 + words :])
                     site = entries[size * number + 1]
                     yield (table, number), ViolationCandidate(before, after, site)
 
@@ -224,7 +235,8 @@ class SearchThreadPool:
         for field, value in self._common.items():
             worker[field] = value
         if self.workers:
-            worker[c.ROUND], worker[c.OPEN] = self[c.ROUND], self[c.OPEN]
+            worker[c.ROUND] = self[c.ROUND]
+            worker[c.OPEN] = self[c.OPEN]
             self._pool = self._pool or _threads(self.most - 1)
         worker.reserve_successors(self[c.RAW_LIMIT] if self.workers else RAW_LIMIT)
         self.kernels["begin"](worker.address)
@@ -263,7 +275,8 @@ class SearchThreadPool:
 
     def map(self, work: Callable[[SearchWorker, S], T], items: Sequence[S]) -> list[T]:
         """Do some work on each item, by the worker that is free first. Returns the results."""
-        todo, done = iter(range(len(items))), dict[int, T]()
+        todo = iter(range(len(items)))
+        done = dict[int, T]()
 
         def take(worker: SearchWorker) -> None:
             for number in todo:

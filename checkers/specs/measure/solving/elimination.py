@@ -60,9 +60,11 @@ def inverse(rates: Floats, leak: Floats) -> Floats:
     if len(leak) <= 1:
         return 1 / leak.reshape(len(leak), len(leak))
     half = len(leak) // 2
-    across, back = rates[:half, half:], rates[half:, :half]
+    across = rates[:half, half:]
+    back = rates[half:, :half]
     first = inverse(rates[:half, :half], leak[:half] + across.sum(axis=1))
-    leaves, enters = first @ across, back @ first
+    leaves = first @ across
+    enters = back @ first
     second = inverse(rates[half:, half:] + back @ leaves, leak[half:] + enters @ leak[:half])
     beyond = leaves @ second
     return np.block([[first + beyond @ enters, beyond], [second @ enters, second]])
@@ -87,10 +89,13 @@ def eliminated(
     rates: Matrix, leak: Floats, chosen: Flags
 ) -> tuple[StateEliminationRound, Matrix, Floats]:
     """Eliminate independent states, and return the system of the others."""
-    gone, kept = np.flatnonzero(chosen), np.flatnonzero(~chosen)
-    leaving, others = rates[gone][:, kept], rates[kept]
+    gone = np.flatnonzero(chosen)
+    kept = np.flatnonzero(~chosen)
+    leaving = rates[gone][:, kept]
+    others = rates[kept]
     stay = 1 / (leaving.sum(axis=1) + leak[gone])
-    into, onward = others[:, gone], sparse.diags_array(stay) @ leaving
+    into = others[:, gone]
+    onward = sparse.diags_array(stay) @ leaving
     rest = without_loops(others[:, kept] + into @ onward)
     made = StateEliminationRound(gone, kept, into, onward, stay)
     return made, rest, leak[kept] + into @ (stay * leak[gone])
@@ -99,14 +104,18 @@ def eliminated(
 def independent(rates: Matrix, among: Flags | None = None) -> tuple[Flags, float]:
     """States that are cheap to eliminate together, and the most edges that this adds."""
     size = rates.shape[0]
-    entering, leaving = np.bincount(rates.indices, minlength=size), np.diff(rates.indptr)
+    entering = np.bincount(rates.indices, minlength=size)
+    leaving = np.diff(rates.indptr)
     growth = entering * leaving.astype(float) - entering - leaving
     free = growth <= np.quantile(growth, 0.4) if among is None else among.copy()
     rank = growth + np.random.default_rng(size).random(size)
-    source, target, chosen = sources(rates), rates.indices, np.zeros(size, bool)
+    source = sources(rates)
+    target = rates.indices
+    chosen = np.zeros(size, bool)
     for _ in range(3):
         rivals = free[source] & free[target]
-        source, target = source[rivals], target[rivals]
+        source = source[rivals]
+        target = target[rivals]
         best = free.copy()
         best[np.where(rank[source] > rank[target], source, target)] = False
         chosen |= best
@@ -124,7 +133,8 @@ class ReducedLinearSystem:
 
     def __init__(self, rates: Matrix, leak: Floats, most: float) -> None:
         self._rounds: list[StateEliminationRound] = []
-        best, work = (0, rates, leak), 0
+        best = (0, rates, leak)
+        work = 0
         while len(leak) > SMALL and (len(leak) > DENSE or rates.nnz < len(leak) ** 2 / 100):
             clock.check_deadline()
             chosen, growth = independent(rates)
@@ -141,7 +151,8 @@ class ReducedLinearSystem:
         else:
             count, rates, leak = best
             del self._rounds[count:]
-        self.rates, self.leak = rates, leak
+        self.rates = rates
+        self.leak = leak
 
     def entering(self, start: Floats) -> tuple[Floats, list[Floats]]:
         """The first of the remaining states that runs enter, and the parts that `spread` needs."""
@@ -184,7 +195,8 @@ def exactly(rates: Matrix, leak: Floats) -> ReducedLinearSystem:
 
 def _merged(one: StateEliminationRound, kept: Floats, gone: Floats) -> Floats:
     both = np.empty(len(kept) + len(gone))
-    both[one.kept], both[one.gone] = kept, gone
+    both[one.kept] = kept
+    both[one.gone] = gone
     return both
 
 

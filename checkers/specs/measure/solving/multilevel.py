@@ -45,12 +45,17 @@ def _pair(first: Ints, other: Ints, flow: Floats, group: Ints) -> int:
     for state in range(len(group)):
         if group[state] >= 0:
             continue
-        strongest, free, most, most_free = state, state, 0.0, 0.0
+        strongest = state
+        free = state
+        most = 0.0
+        most_free = 0.0
         for edge in range(first[state], first[state + 1]):
             if flow[edge] > most:
-                strongest, most = other[edge], flow[edge]
+                strongest = other[edge]
+                most = flow[edge]
             if flow[edge] > most_free and group[other[edge]] < 0:
-                free, most_free = other[edge], flow[edge]
+                free = other[edge]
+                most_free = flow[edge]
         if most_free >= most / 4:
             group[state] = group[free] = groups
             groups += 1
@@ -160,7 +165,8 @@ class MultilevelSolver:
                 if attempt == 1 and (abs(change) > 1e8 * times).any():
                     factors = _factors(rates, leak)
                     if factors is not None and ((direct := factors.solve(start)) > 0).all():
-                        self._factors, times = factors, direct
+                        self._factors = factors
+                        times = direct
                         break
                 times = np.maximum(times + change, times / 100)
                 if (abs(change) < self.estimate / 2).all():
@@ -171,7 +177,8 @@ class MultilevelSolver:
         """Approximate times, with errors in proportion to `estimate`."""
         if self._factors is not None:
             return np.asarray(self._factors.solve(start))
-        top, scale = self._top, self.estimate
+        top = self._top
+        scale = self.estimate
         operator = LinearOperator(
             (len(scale), len(scale)), lambda v: top.cycle(top.net(v * scale)) / scale, dtype=float
         )

@@ -21,7 +21,9 @@ from .process import MarkovProcess, ValueBounds
 _Curve = Callable[[float], tuple[Floats, Floats]]
 """For a time, the probability of having arrived at each end, and the errors of those."""
 
-_QUICK, _SLOW = 1e8, 3e10  # work of uniformisation, in edges
+# The work of uniformisation, in edges.
+_QUICK = 1e8
+_SLOW = 3e10
 _STEP = 5000  # the cost of a step itself, in edges
 _SPAN = 4.0  # the ratio of the last and the first time for which implicit steps are good
 
@@ -32,10 +34,13 @@ class FirstPassageTime:
     def __init__(
         self, process: MarkovProcess, timed: Flags, start: Floats, ends: list[Flags]
     ) -> None:
-        size, ended = process.size, np.any(ends, axis=0)
+        size = process.size
+        ended = np.any(ends, axis=0)
         # Behind the process's nodes come one for each end, and one before the start.
         merged = np.select(ends, size + np.arange(len(ends)), np.arange(size))
-        on, first, before = ~ended[process.source], np.flatnonzero(start), size + len(ends)
+        on = ~ended[process.source]
+        first = np.flatnonzero(start)
+        before = size + len(ends)
         whole = MarkovProcess(
             np.append(process.source[on], np.full(len(first), before)),
             merged[np.append(process.target[on], first)],
@@ -48,14 +53,18 @@ class FirstPassageTime:
         # Runs that can no longer end gather in one node, which comes first.
         number = np.where(live, np.cumsum(live), 0)
         edges = live[whole.source]
-        source, target = number[whole.source[edges]], number[whole.target[edges]]
+        source = number[whole.source[edges]]
+        target = number[whole.target[edges]]
         rates = matrix(int(live.sum()) + 1, source, target, whole.rate[edges])
         passing = np.concatenate([[False], ~timed[live[:size]], np.zeros(len(ends) + 1, bool)])
         rates, _ = eliminate_states(rates, passing, np.zeros((len(passing), 0)))
-        inner, outer = slice(1, -len(ends) - 1), slice(-len(ends) - 1, -1)
+        inner = slice(1, -len(ends) - 1)
+        outer = slice(-len(ends) - 1, -1)
         begin = rates[[-1]].toarray()[0]
-        self._start, self._at_once = begin[inner], begin[outer]
-        self._rates, self._ends = rates[inner, inner], rates[inner, outer].toarray()
+        self._start = begin[inner]
+        self._at_once = begin[outer]
+        self._rates = rates[inner, inner]
+        self._ends = rates[inner, outer].toarray()
         self._leak = self._ends.sum(axis=1) + rates[inner, :1].toarray()[:, 0]
         self._out = self._rates.sum(axis=1) + self._leak
         self._curves: dict[tuple[float, int], _Curve] = {}
@@ -111,7 +120,8 @@ class FirstPassageTime:
 
     def _arrivals(self, count: int, step: Callable[[Floats], tuple[Floats, Floats]]) -> Floats:
         """The probability at each end after each step. `step` gives times and where runs are."""
-        where, arrived = self._start, [self._at_once]
+        where = self._start
+        arrived = [self._at_once]
         for _ in range(count):
             clock.check_deadline()
             times, where = step(where)
@@ -120,10 +130,12 @@ class FirstPassageTime:
 
     def _uniform(self, horizon: float) -> _Curve:
         tick = float(self._out.max(initial=1 / horizon))
-        entering, stays = (self._rates.T / tick).tocsr(), 1 - self._out / tick
+        entering = (self._rates.T / tick).tocsr()
+        stays = 1 - self._out / tick
         count = int(tick * horizon + 12 * math.sqrt(tick * horizon) + 60)
         arrived = self._arrivals(count, lambda at: (at / tick, entering @ at + stays * at))
-        ticks, possible = np.arange(count + 1), self._ends.any(axis=0)
+        ticks = np.arange(count + 1)
+        possible = self._ends.any(axis=0)
 
         def curve(time: float) -> tuple[Floats, Floats]:
             mean = tick * time
@@ -156,7 +168,8 @@ def _extrapolated(arrived: Floats, mean: float, side: int) -> Floats:
     After k steps, the moments of the time are k, k (k + 1), ... So interpolate in k, and take the
     expectation as if these were mean, mean², ...: the cumulants of such a k are ±mean.
     """
-    gap, centre = max(1, round(0.6 * math.sqrt(mean))), round(mean)
+    gap = max(1, round(0.6 * math.sqrt(mean)))
+    centre = round(mean)
     places = np.arange(-side, side + 1)
     cumulants = [(mean - centre) / gap, *(-mean / (-gap) ** n for n in range(2, len(places)))]
     moments = [1.0]

@@ -65,7 +65,8 @@ class MarkovProcess:
 
     def distances(self, nodes: Flags, *, back: bool = False) -> Floats:
         """The number of edges from some nodes to each node or, going `back`, from each to them."""
-        graph, ends = self.rates.T if back else self.rates, np.flatnonzero(nodes)
+        graph = self.rates.T if back else self.rates
+        ends = np.flatnonzero(nodes)
         if not len(ends):
             return np.full(self.size, np.inf)
         found: Floats = csgraph.dijkstra(graph, indices=ends, unweighted=True, min_only=True)
@@ -78,7 +79,8 @@ class MarkovProcess:
         before = self.source[order].tolist()
         # A node that decides is lost with its last edge, and any other with its first.
         edges = np.where(self.decides, np.bincount(self.source, minlength=self.size), 1)
-        left, lost = np.where(nodes, 0, edges).tolist(), np.flatnonzero(nodes).tolist()
+        left = np.where(nodes, 0, edges).tolist()
+        lost = np.flatnonzero(nodes).tolist()
         while lost:
             node = lost.pop()
             for one in before[first[node] : first[node + 1]]:
@@ -126,8 +128,10 @@ class MarkovProcess:
     def _steady(self, nodes: Flags) -> StationaryDistribution:
         at = np.flatnonzero(nodes)
         found = stationary(self.rates[at][:, at])
-        times, errors = np.zeros(self.size), np.zeros(self.size)
-        times[at], errors[at] = found.times, found.errors
+        times = np.zeros(self.size)
+        errors = np.zeros(self.size)
+        times[at] = found.times
+        errors[at] = found.errors
         return StationaryDistribution(times, errors, int(at[found.reference]))
 
     def earned(self, reward: RewardStructure) -> Floats:
@@ -152,10 +156,12 @@ def _ratio(steady: StationaryDistribution, gain: Floats, per: Floats) -> ValueBo
     def bounds(reward: Floats) -> ValueBounds:
         if not reward[steady.times > 0].any():
             return ValueBounds(0.0, 0.0)
-        total, error = float(steady.times @ reward), float(steady.errors @ reward) + NEGLIGIBLE
+        total = float(steady.times @ reward)
+        error = float(steady.errors @ reward) + NEGLIGIBLE
         return ValueBounds(max(total - error, 0.0), total + error)
 
-    above, below = bounds(gain), bounds(per)
+    above = bounds(gain)
+    below = bounds(per)
     if not below.high:
         raise UndefinedRatio
     if not below.low:
@@ -169,11 +175,13 @@ class _PolicyIteration:
     def __init__(
         self, process: MarkovProcess, gain: RewardStructure, per: RewardStructure, sign: int
     ) -> None:
-        self.process, self.sign = process, sign
+        self.process = process
+        self.sign = sign
         self.nodes = [one.nodes for one in (gain, per)]
         self.edges = [np.broadcast_to(one.edges, process.rate.shape) for one in (gain, per)]
         self.options = np.flatnonzero((process.decides & process.reachable)[process.source])
-        self.owner, self.target = process.source[self.options], process.target[self.options]
+        self.owner = process.source[self.options]
+        self.target = process.target[self.options]
 
     def _picked(self, worth: Floats) -> Ints:
         """The position of the option of the highest worth, for each node that decides."""
@@ -207,7 +215,8 @@ class _PolicyIteration:
             policy = np.where(astray[self.owner[policy]], nearest, policy)
             chain, (gain, per) = self._under(policy)
         value = float(steady.times @ gain) / float(steady.times @ per)
-        net, size = gain - value * per, gain + value * per
+        net = gain - value * per
+        size = gain + value * per
         bias = RewardBias(chain.rates, steady.reference, process.reachable, net, size)
         gained, spent = (one[self.options] for one in self.edges)
         worth = self.sign * (gained - value * spent + bias.gain(self.owner, self.target))

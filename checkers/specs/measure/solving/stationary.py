@@ -53,7 +53,9 @@ class _AbsorbingChain:
 
     def __init__(self, steps: Matrix, reference: int) -> None:
         self.reference = reference
-        self.source, self.target, self.chance = sources(steps), steps.indices, steps.data
+        self.source = sources(steps)
+        self.target = steps.indices
+        self.chance = steps.data
         self.ends = self.target == reference
         self.size = size = steps.shape[0]
         self.rates = steps.copy()
@@ -87,7 +89,8 @@ class _AbsorbingChain:
         total = sum_at(self.target, abs(entering), self.size) + abs(visits)
         # Beside this power of two, a flow keeps only digits that can be added without rounding.
         unit = np.ldexp(4.0, np.frexp(total)[1])
-        exact, rest = np.zeros(self.size), np.zeros(self.size)
+        exact = np.zeros(self.size)
+        rest = np.zeros(self.size)
         for states, flows in ((self.target, entering), (self.source, -leaving)):
             large = unit[states]
             high = (large + flows) - large
@@ -100,8 +103,11 @@ class _IterativeRefinement:
     """Visits as a sum of corrections, with their residual in twice the precision."""
 
     def __init__(self, cut: _AbsorbingChain, start: Floats, first: Floats) -> None:
-        self._cut, self._high, self._low = cut, start, np.zeros(cut.size)
-        self.visits, self._sizes = np.zeros(cut.size), np.zeros(cut.size)
+        self._cut = cut
+        self._high = start
+        self._low = np.zeros(cut.size)
+        self.visits = np.zeros(cut.size)
+        self._sizes = np.zeros(cut.size)
         self._add(first)
 
     def _add(self, change: Floats) -> None:
@@ -176,7 +182,8 @@ class RewardBias:
         scale = np.divide(1, rates.sum(axis=1), out=np.zeros(len(live)), where=moving)
         cut = _AbsorbingChain(sparse.diags_array(scale) @ rates, reference)
         cut.leak[~moving] = 1
-        reduced, reward = exactly(cut.rates, cut.leak), reward * scale
+        reduced = exactly(cut.rates, cut.leak)
+        reward = reward * scale
         self.size = reduced.totals(size * scale)
         self._high = high = reduced.totals(reward)
         ahead = sum_at(cut.source, cut.chance * (high[cut.target] - high[cut.source]), cut.size)

@@ -123,7 +123,8 @@ class InductiveClauseFilter:
         proved from them. It is dropped, and (where the candidates are the `whole` of what is true)
         what says less takes its place; if it is a goal, the goals are open.
         """
-        left, chosen = list(candidates), list(first)
+        left = list(candidates)
+        chosen = list(first)
         open_: InductionCounterexample | None = None
         while True:
             found = self.escape(chosen, goals=open_ is None)
@@ -209,7 +210,8 @@ class InductiveClauseFilter:
         """A name for a filled pattern on a level, so that clauses stay small."""
         key = number, filling, level
         if key not in self._literals:
-            pattern, types = self.grammar.patterns[number], self._formulas.system.types
+            pattern = self.grammar.patterns[number]
+            types = self._formulas.system.types
             kinds = [self.grammar.ranges[name].type for name in pattern.holes]
             bound = {
                 hole(place): types.constant(value, kind)

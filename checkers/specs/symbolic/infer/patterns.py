@@ -253,13 +253,15 @@ class InvariantGrammar:
 
     def _read(self, term: _PatternTerm, found: list[_PatternTerm]) -> None:
         """The values that a term leads to: at all keys of maps, in all fields of records."""
-        kind, own = term.kind, term.expr.type
+        kind = term.kind
+        own = term.expr.type
         match kind, own:
             case types.MapType(key, value), types.MapType(own_key, own_value):
                 for at in self._elements(key, own_key):
                     moved = at.moved(len(term.holes))
                     get = Apply(own_value, Op.GET, (term.expr, moved.expr))
-                    text, holes = f"{term.text}[{moved.text}]", (*term.holes, *at.holes)
+                    text = f"{term.text}[{moved.text}]"
+                    holes = (*term.holes, *at.holes)
                     self._read(_PatternTerm(text, get, value, holes, term.present), found)
             case types.DictType(), types.DictType():
                 for at in self._elements(kind.key, own.key):
@@ -283,7 +285,8 @@ class InvariantGrammar:
         value: Expr = Apply(slot.type.inner, Op.NARROW, (slot,))
         if isinstance(term.kind.value, types.OptionType):  # It is in a box.
             (value,) = construct.fields_of(value)
-        text, present = f"{term.text}[{key.text}]", (*term.present, has)
+        text = f"{term.text}[{key.text}]"
+        present = (*term.present, has)
         found.append(has)
         self._read(_PatternTerm(text, value, term.kind.value, holes, present), found)
 
@@ -312,7 +315,8 @@ class InvariantGrammar:
                 yield from (_guarded(atom, present) for atom in compared)
 
     def _of_one(self, term: _PatternTerm) -> Iterator[AtomTemplate]:
-        kind, own = term.kind, term.expr.type
+        kind = term.kind
+        own = term.expr.type
         match kind, own:
             case types.BoolType(), _:
                 yield AtomTemplate(term.text, term.expr, term.holes)
@@ -381,7 +385,10 @@ class InvariantGrammar:
         """Two ordered values; `both`: the second may also be the smaller one."""
         moved = second.moved(len(first.holes))
         holes = (*first.holes, *second.holes)
-        one, other, left, right = first.expr, moved.expr, first.text, moved.text
+        one = first.expr
+        other = moved.expr
+        left = first.text
+        right = moved.text
         same_type = one.type == other.type
         equal = Apply(types.BOOL, Op.EQ, (one, other)) if same_type else _same_number(one, other)
         yield AtomTemplate(f"{left} == {right}", equal, holes)

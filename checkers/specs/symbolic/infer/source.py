@@ -91,10 +91,13 @@ def _body(grammar: InvariantGrammar, clause: CandidateClause) -> str:
     if not binders:
         return f"{_INDENT}return {_plain(conditions, conclusions)}"
     if conclusions:
-        fold, first = "all", " or ".join(conclusions)
+        fold = "all"
+        first = " or ".join(conclusions)
         filters = [f"if {' and '.join(conditions)}"] if conditions else []
     else:
-        fold, first, filters = "not any", " and ".join(conditions), []
+        fold = "not any"
+        first = " and ".join(conditions)
+        filters = []
     parts = [first, *binders, *filters]
     line = f"{_INDENT}return {fold}({' '.join(parts)})"
     if len(line) <= _WIDTH:

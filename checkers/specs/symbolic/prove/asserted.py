@@ -30,7 +30,8 @@ from quorate.language.ir.nodes import (
 from quorate.language.ir.types import BOOL, DictType, MapType, OptionType, RecordType, SetType
 from quorate.language.ir.walk import children, parts_of
 
-_TRUE, _UNKNOWN = truth(True), truth(False)
+_TRUE = truth(True)
+_UNKNOWN = truth(False)
 
 
 def passes(node: Any) -> Expr:

@@ -77,7 +77,8 @@ class LogicValueComparer(FreshSymbolFactory):
                     if p in others
                 )
             case LogicSet(element), LogicSet():
-                one_has, other_has = first.contains, second.contains
+                one_has = first.contains
+                other_has = second.contains
                 return self.for_all(element, lambda x: bits.same(one_has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 if () not in (one.items, other.items):
@@ -204,14 +205,19 @@ class LogicValueComparer(FreshSymbolFactory):
 
     def _not_negative(self, count: SetCardinality) -> Bit:
         """The formula for `count >= 0`. It is exact in every size, so it may also be negated."""
-        of, times, sizes, plus = count.of, count.times, count.sizes, count.plus
+        of = count.of
+        times = count.times
+        sizes = count.sizes
+        plus = count.plus
         if (times, sizes) < (0, 0):
             opposite = replace(count, times=-times, sizes=-sizes, plus=-plus - 1)
             return bits.negation(self._not_negative(opposite))
         if not (times or sizes):
             return plus >= 0
         common = math.gcd(times, sizes)
-        times, sizes, plus = times // common, sizes // common, plus // common
+        times = times // common
+        sizes = sizes // common
+        plus = plus // common
         if not times and -plus <= self.least.get(count.sort, 1):
             return True
         if of is not None and (times, sizes) == (1, 0) and (count.exact or -plus <= 1):
@@ -245,7 +251,8 @@ class LogicValueComparer(FreshSymbolFactory):
 
     def has_quorum(self, nodes: LogicSet) -> Bit:
         """The formula for a majority: all members of one of the axioms' quorums are in the set."""
-        sort, logic = nodes.element.sort.name, self.logic
+        sort = nodes.element.sort.name
+        logic = self.logic
         quorum = logic.variable(logic.quorums(sort), "quorum")
         node = logic.variable(logic.sort(sort), sort)
         inside = nodes.contains(SortElement(sort, node))
@@ -294,12 +301,14 @@ class LogicValueComparer(FreshSymbolFactory):
             case LogicUnion(), LogicUnion():
                 return self._chosen_variants(condition, then, otherwise)
             case LogicSet(element), LogicSet():
-                has, other_has = then.contains, otherwise.contains
+                has = then.contains
+                other_has = otherwise.contains
                 return LogicSet(element, lambda x: bits.chosen(condition, has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 return UnorderedSequence(as_set(self.chosen(condition, one, other)))
             case LogicMap(key, value), LogicMap():
-                get, other_get = then.get, otherwise.get
+                get = then.get
+                other_get = otherwise.get
                 return LogicMap(key, value, lambda k: self.chosen(condition, get(k), other_get(k)))
             case KnownInt() | ParamOffset() | SortSize(), _ if then == otherwise:
                 return then
@@ -328,7 +337,8 @@ class LogicValueComparer(FreshSymbolFactory):
                 is_it, record = otherwise.cases[place]
                 cases[place] = bits.both(opposite, is_it), record
             else:
-                (one, first), (two, second) = then.cases[place], otherwise.cases[place]
+                one, first = then.cases[place]
+                two, second = otherwise.cases[place]
                 merged = self._chosen_tuple(condition, first, second)
                 cases[place] = bits.chosen(condition, one, two), merged
         return LogicUnion(cases)

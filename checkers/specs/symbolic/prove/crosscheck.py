@@ -24,8 +24,9 @@ from ...assertions import TRAP_KINDS
 from ..crosscheck import SECONDS, STATES, explore_within
 from .generalizing import Build
 
-LEAST, MOST = 2, 6
-"""Sizes that are tried: the smallest and a larger one even on a slow machine."""
+# Sizes that are tried: the smallest and a larger one even on a slow machine.
+LEAST = 2
+MOST = 6
 
 
 class CrossCheckCrashed(Exception):

@@ -169,7 +169,8 @@ class _ProofForAllSizes:
     announce: Callable[[str], None] | None
 
     def __post_init__(self) -> None:
-        instance, claims = self.instance, self.claims
+        instance = self.instance
+        claims = self.claims
         self.found = claims.theory.lifted
         self.asked = ProofQueryRunner(self.deadline)
         self.conditions: list[list[ProofQuery]] = []  # of each conjunct, and last of the assertions
@@ -359,7 +360,8 @@ class _ProofForAllSizes:
 
     def _assume(self, item: Property) -> bool:
         """Make a condition a premise if it is inductive. False if it is not known to hold."""
-        claims, own = self.claims, PropertyConjunct(item, item.predicate, None)
+        claims = self.claims
+        own = PropertyConjunct(item, item.predicate, None)
         try:
             more = ProofGoals(claims.theory, (*claims.items, own))
         except NotFirstOrder:
@@ -437,7 +439,8 @@ class _ProofForAllSizes:
         elif proved and not (self.evidence.empty or self.ranked.reasons):
             verdict = Verdict.HOLDS
         else:
-            verdict, reason = Verdict.INCONCLUSIVE, self._why_not(obligations)
+            verdict = Verdict.INCONCLUSIVE
+            reason = self._why_not(obligations)
         # A conjunct stands or falls with all that its proof uses.
         each = PropertyVerdict.HOLDS if proved else PropertyVerdict.INCONCLUSIVE
         broken = {violation.property for violation in violations}
@@ -523,7 +526,8 @@ class _ProofForAllSizes:
     def _obligations(self) -> Iterator[ProofObligation]:
         for question in itertools.chain(*self.conditions):
             if question in self.answers:
-                claim, answer = question.claim, self.answers[question].of_a_proof
+                claim = question.claim
+                answer = self.answers[question].of_a_proof
                 one = claim.item
                 yield ProofObligation(one.item.name, one.text, one.place, claim.action, answer)
 

@@ -166,7 +166,8 @@ class SmallCounterexampleFinder:
         for claim in claims:
             if claim.action not in actions:  # These sizes may decide an action, or a conjunct.
                 continue
-            action, name = actions.index(claim.action), claim.item.item.name
+            action = actions.index(claim.action)
+            name = claim.item.item.name
             own = [place for place, part in enumerate(steps.parts) if part.item.name == name]
             same = [place for place in own if steps.parts[place].span == claim.item.span]
             for place in same or own:

@@ -161,7 +161,8 @@ class LogicExpressionEncoder:
 
     def _looped(self, loop: For, frame: LogicScope, name: str, effect: LoopUpdateKind) -> Meaning:
         """A local after a loop, from what single rounds make of its value before."""
-        binder, grows = loop.binder, effect is LoopUpdateKind.GROWS
+        binder = loop.binder
+        grows = effect is LoopUpdateKind.GROWS
         source = self._source(binder, frame)
 
         def joined(old: Meaning, part: Callable[[Meaning], Any]) -> Meaning:
@@ -228,7 +229,8 @@ class LogicExpressionEncoder:
             case Op.CHECK:  # see `asserted.py`
                 return True
             case Op.DOMAIN:
-                kind, fits = element_of(expr.type), self.meanings.fits
+                kind = element_of(expr.type)
+                fits = self.meanings.fits
                 return LogicSet(kind, lambda x: fits(x, kind, exactly=True), whole=True)
             case Op.LT | Op.LE if any(map(_is_extreme, expr.args)):
                 first, second = expr.args if expr.op is Op.LT else reversed(expr.args)
@@ -478,7 +480,8 @@ class LogicExpressionEncoder:
         return self._of_two(expr.op, first, second)
 
     def _of_two(self, op: Op, first: LogicSet, second: LogicSet) -> Meaning:
-        one, other = first.contains, second.contains
+        one = first.contains
+        other = second.contains
         match op:
             case Op.SUBSET:
                 return self.meanings.for_all(
@@ -522,7 +525,8 @@ class LogicExpressionEncoder:
     # --- Comprehensions ---
 
     def _comprehension(self, expr: Comprehension, frame: LogicScope) -> Meaning:
-        some, body = partial(self._some, expr.binders, frame), expr.body
+        some = partial(self._some, expr.binders, frame)
+        body = expr.body
         match expr.fold:
             case Fold.ANY:
                 return some(lambda inner: self.bit(body, inner))
@@ -545,7 +549,8 @@ class LogicExpressionEncoder:
 
     def _count(self, expr: Comprehension, frame: LogicScope) -> SetCardinality:
         """A sum. If each node of a set adds 0 or 1, it is the size of a subset."""
-        (binder, *more), positive = expr.binders, partial(self._is_positive, expr.body)
+        binder, *more = expr.binders
+        positive = partial(self._is_positive, expr.body)
         kind = binder.source.type
         of_nodes = isinstance(kind, types.SetType) and isinstance(kind.element, types.NodeType)
         if more or not of_nodes or not _is_zero_or_one(expr.body):
@@ -602,7 +607,8 @@ class LogicExpressionEncoder:
         """Quantify the body existentially over the binders."""
         if not binders:
             return body(frame)
-        first, rest = binders[0], binders[1:]
+        first = binders[0]
+        rest = binders[1:]
 
         def holds(value: Meaning) -> Bit:
             admitted = self._condition(first, frame, value)

@@ -72,7 +72,8 @@ def _is_open(variable: z3.ExprRef) -> bool:
 
 
 def _dependence(outer: z3.ExprRef, inner: z3.ExprRef) -> SortDependency:
-    source, target = outer.sort().name(), inner.sort().name()
+    source = outer.sort().name()
+    target = inner.sort().name()
     one, other = (variable.decl().name().partition("!")[0] for variable in (outer, inner))
     words = f"for every {one} ({source}) there is some {other} ({target})"
     return SortDependency(source, target, words)

@@ -201,7 +201,8 @@ def extents(ir: Any) -> dict[str, OrderedIntType]:
     found: dict[str, OrderedIntType] = {}
     for one in declared(ir):
         known = found.setdefault(one.parameter, one)
-        low, above = min(one.low, known.low), max(one.above, known.above)
+        low = min(one.low, known.low)
+        above = max(one.above, known.above)
         found[one.parameter] = OrderedIntType(one.parameter, low, above)
     for one in _ranges(ir):
         known = found.get(one.parameter, one)
@@ -251,7 +252,8 @@ class _SizeGeneralizer:
     def _same(self, one: Any, others: Sequence[Any], span: SourceSpan | None) -> Any:
         """Generalise an object and its counterparts in the samples."""
         if isinstance(one, Apply) or any(isinstance(other, Apply) for other in others):
-            one, others = _plain(one), [_plain(other) for other in others]
+            one = _plain(one)
+            others = [_plain(other) for other in others]
         match one:
             case IntType():
                 return self._integers(one, others, span)

@@ -76,7 +76,8 @@ class FirstOrderSignature:
         Variable names restart for each formula. A conjunct that a step does not affect is then the
         same formula in both states, and needs no solver.
         """
-        before, self._variables = self._variables, 0
+        before = self._variables
+        self._variables = 0
         try:
             yield
         finally:
@@ -195,7 +196,8 @@ class FirstOrderSignature:
 
     def _intersection(self, sort: str, member: z3.FuncDeclRef) -> z3.BoolRef:
         quorums = self.quorums(sort)
-        first, second = z3.Const("q!first", quorums), z3.Const("q!second", quorums)
+        first = z3.Const("q!first", quorums)
+        second = z3.Const("q!second", quorums)
         node = z3.Const("n!shared", self.sort(sort))
         shared = z3.Exists([node], z3.And(member(first, node), member(second, node)))
         return z3.ForAll([first, second], shared)

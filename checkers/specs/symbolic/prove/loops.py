@@ -131,7 +131,8 @@ def _once(loop: For) -> For:
 
 def _has_only(loop: For, name: str, effect: LoopUpdateKind) -> bool:
     """True if nothing is left of a local once all its uses with this effect are taken out."""
-    element, nothing = Local(loop.binder.type, loop.binder.name), Const(loop.binder.type, None)
+    element = Local(loop.binder.type, loop.binder.name)
+    nothing = Const(loop.binder.type, None)
     by_key = effect is LoopUpdateKind.BY_KEY
     if by_key and (not isinstance(loop.binder.source.type, SetType) or _rebinds(loop)):
         return False

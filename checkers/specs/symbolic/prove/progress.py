@@ -71,7 +71,8 @@ class LivenessProver:
         if not self._rankings:
             return
         result = explored(self._instance, list(self._rankings), deadline.check())
-        self.violations, self.fair_runs = result.violations, result.fair_runs
+        self.violations = result.violations
+        self.fair_runs = result.fair_runs
         for name, ranking in self._rankings.items():
             own = list(ranking.obligations())
             self.obligations += own

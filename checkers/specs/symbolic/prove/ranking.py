@@ -211,7 +211,8 @@ class RankingProof:
         move = self._theory.move(replace(action, name=self._fresh(action.name)), world)
         for left in move.left_out:  # It would be enabled in more states than the spec's step.
             raise NotFirstOrder(left.what, left.span)
-        equal, own = self._meanings.equal, move.parameters
+        equal = self._meanings.equal
+        own = move.parameters
         given = [equal(own[name], value) for name, value in values.items()]
         given += [self._meanings.fits(own[p.name], p.type, exactly=True) for p in action.parameters]
         same = bits.every(
@@ -290,7 +291,8 @@ class RankingProof:
         """That the ranking is lower than now: in its first part that differs."""
         found: Bit = or_equal
         for part in reversed(self.item.ranking):
-            old, new = self._value(part, self._now), self._value(part, after)
+            old = self._value(part, self._now)
+            new = self._value(part, after)
             falls = bits.negation(self._at_most(part, old, new))
             found = bits.both(self._at_most(part, new, old), bits.either(falls, found))
         return found

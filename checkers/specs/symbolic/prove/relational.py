@@ -97,7 +97,8 @@ class RelationalEncoder:
         """If-and-only-if, and if-then-else of formulas: both ways are written out."""
         if z3.is_eq(formula):
             test, then = formula.children()
-            otherwise, sign = then, not positive
+            otherwise = then
+            sign = not positive
         else:
             test, then, otherwise = formula.children()
             sign = positive
@@ -238,7 +239,8 @@ class RelationalEncoder:
 
     def _ordered(self, function: z3.FuncDeclRef) -> tuple[z3.FuncDeclRef, z3.FuncDeclRef]:
         """The relations "below the function's value", strict and non-strict."""
-        least, above = self._relation(function, "at least"), self._relation(function, "above")
+        least = self._relation(function, "at least")
+        above = self._relation(function, "above")
         if self._is_new(function):
             less = self.orders[function.range().name()]
             at, (x, y) = self._columns(function, "x", "y")

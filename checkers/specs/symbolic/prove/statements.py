@@ -212,7 +212,8 @@ class LogicStatementEncoder:
         if isinstance(condition, bool):
             self._run(stmt.then if condition else stmt.orelse, made)
             return
-        before, ends = made.frame, []
+        before = made.frame
+        ends = []
         for arm, taken in ((stmt.then, condition), (stmt.orelse, bits.negation(condition))):
             made.frame = before
             self._path.append(taken)
@@ -248,7 +249,8 @@ class LogicStatementEncoder:
 
     def _store(self, stmt: nodes.Assign | nodes.Mutate, made: LogicActionEffect) -> None:
         """Change a place."""
-        place, frame = stmt.place, made.frame
+        place = stmt.place
+        frame = made.frame
         holders: list[tuple[LogicMap, Meaning]] = []
         current = frame.variables[place.var]
         for step in place.steps:
@@ -277,7 +279,8 @@ class LogicStatementEncoder:
             assert isinstance(more, LogicSet)
             return united(old, more)
         item = self._stored(stmt.args[0], kind.element, made)
-        has, equal = old.contains, self._meanings.equal
+        has = old.contains
+        equal = self._meanings.equal
         if stmt.change is nodes.Change.ADD:
             return LogicSet(kind.element, lambda x: bits.either(has(x), equal(x, item)))
         if stmt.change is nodes.Change.REMOVE:

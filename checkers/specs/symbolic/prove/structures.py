@@ -71,7 +71,8 @@ class _FiniteSolverModel:
 
     def lines(self, action: str) -> Iterator[str]:
         """The sizes, the state, and the step out of it."""
-        claims, found = self.claims, self.claims.theory.lifted
+        claims = self.claims
+        found = self.claims.theory.lifted
         yield "a state that the logic allows, and that need not be reachable:"
         for name in (name for name in found.nodes if name in self.members):
             nodes = (self._text(SortElement(name, one), None) for one in self._all(name))

@@ -103,7 +103,8 @@ class LogicTransitionSystem:
         enabled = bits.every((*fits, *body.enabled))
         after = LogicState(body.frame.variables)
         failures = tuple((span, bits.every((*fits, bad))) for span, bad in body.failures)
-        left_out, returns = tuple(body.left_out), bits.every(body.returns)
+        left_out = tuple(body.left_out)
+        returns = bits.every(body.returns)
         raises = bits.every((*fits, bits.some(body.raises)))
         return LogicTransition(
             name, action, parameters, enabled, after, left_out, failures, raises, returns

@@ -70,7 +70,8 @@ class FreshSymbolFactory(ABC):
 
         Raises NotFirstOrder where exactly that cannot be said.
         """
-        extent, name = self.extents[kind.parameter], kind.parameter
+        extent = self.extents[kind.parameter]
+        name = kind.parameter
         parts: list[Bit] = []
         if kind.low > extent.low:
             there, least = self.numbered(name, kind.low)

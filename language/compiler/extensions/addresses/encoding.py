@@ -68,7 +68,8 @@ def as_wanted(body: Builder, node: ast.expr, value: Expr) -> Expr:
 
 def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """The address of a mutable object in the state. Any other value stays as it is."""
-    path, kind = aliases.state_path(body, value), without_none(value.type)
+    path = aliases.state_path(body, value)
+    kind = without_none(value.type)
     if path is None or is_tuple(kind) or aliases.is_immutable(kind):
         return value
     block = blocks.PureBlock(body, node)
@@ -85,7 +86,8 @@ def _address(block: blocks.PureBlock, path: Expr, steps: tuple[Apply, ...]) -> E
     """The address of what some steps reach from a path, given that it is not None."""
     match path:
         case Apply(op=Op.IF, args=(test, then, orelse)):
-            one, other = _address(block, then, steps), _address(block, orelse, steps)
+            one = _address(block, then, steps)
+            other = _address(block, orelse, steps)
             return block.either(test, one, other) if one and other else one or other
         case Apply():
             return _address(block, path.args[0], (path, *steps))
@@ -101,7 +103,8 @@ def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr
         route = _present(route)
         match step.op, route.type:
             case Op.AT, SeqType(element, most):
-                index, kind = step.args[1], IntType(0, max(0, most - 1))
+                index = step.args[1]
+                kind = IntType(0, max(0, most - 1))
                 if construct.bounds(index).low < 0:
                     size = construct.size(_filled(route, iter(keys)))
                     index = construct.calculated(Op.MOD, index, size)
@@ -113,7 +116,8 @@ def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr
                 route = Apply(element, Op.GET, (route, Local(key, "")), name)
             case _ if step.op is Op.FIELD or step.type != route.type:
                 route = replace(step, args=(route,), label="")
-    route, routes = _present(route), block.body.unit.routes
+    route = _present(route)
+    routes = block.body.unit.routes
     if route not in routes:
         routes.append(route)
         # They may hold shorter addresses.
@@ -180,7 +184,8 @@ def _filled(route: Expr, keys: Iterator[Expr]) -> Expr:
 @hooks.objects_at.register
 def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """A value with the objects in place of their addresses."""
-    unit, kind = body.unit, value.type
+    unit = body.unit
+    kind = value.type
     if not (routes := aliases.routes_in(unit, kind)):
         return value
     block = blocks.PureBlock(body, node)
@@ -206,7 +211,8 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
 
 
 def _object(block: blocks.PureBlock, address: Expr, routes: list[Expr]) -> Expr:
-    slots, made = construct.fields_of(address)[1:], None
+    slots = construct.fields_of(address)[1:]
+    made = None
     for route in routes:
         flag, *keys = construct.fields_of(slots[block.body.unit.routes.index(route)])
         path = _filled(route, iter(keys))
@@ -224,7 +230,8 @@ def identical(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr | 
     if may_be_twice(body.unit, left.type):
         return None
     note_identity(body, left.type, node)
-    left, right = taken(body, left, node), taken(body, right, node)
+    left = taken(body, left, node)
+    right = taken(body, right, node)
     known = is_address(left.type) and is_address(right.type)
     return blocks.PureBlock(body, node).equal(left, right) if known else None
 

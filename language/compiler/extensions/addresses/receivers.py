@@ -33,7 +33,8 @@ def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     call = node.value if isinstance(node, ast.Expr | ast.Assign) else None
     if not (isinstance(call, ast.Call) and isinstance(method := call.func, ast.Attribute)):
         return node
-    receiver, known = method.value, record_methods(body, method.attr)
+    receiver = method.value
+    known = record_methods(body, method.attr)
     if not (known and own_effects(body, call)):
         return node
     if not (symbols.position(body, receiver) or symbols.constant_named(body, root_of(receiver))):

@@ -29,8 +29,9 @@ from ...core.builder import Builder
 from ...dispatch import hooks
 from . import requests
 
-_CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
-"""The index of element K after a removal, and after an insertion, at P."""
+# The index of element K after a removal, and after an insertion, at P.
+_CLOSED = "K - 1 if P < K else K"
+_OPENED = "K + 1 if P <= K else K"
 
 _FOLLOWED = SyntaxFact[set[str]]()
 """The names for which a statement has been given a branch."""
@@ -112,7 +113,8 @@ class _AliasRelocation:
     """One statement, and one second name that it may concern."""
 
     def __init__(self, body: Builder, node: ast.stmt, name: str, local: Local, path: Expr) -> None:
-        self.body, self.path = body, path
+        self.body = body
+        self.path = path
         self.node = noted(node, _FOLLOWED, {name, *(_FOLLOWED.get(node) or ())})
         self.name = located(ast.Name(name, ast.Load()), node)
         nothing = located(ast.Pass(), node)
@@ -163,7 +165,8 @@ class _AliasRelocation:
 
     def _element(self, whole: ast.expr, key: ast.expr, index: str) -> ast.If | None:
         """The branch for a change at a key. `index` is the new place of another in a list."""
-        body, node = self.body, self.node
+        body = self.body
+        node = self.node
         path = aliases.path_of(body.unit, body.peek(self.name))  # A test may narrow it.
         while isinstance(path, Apply) and path.op is Op.NARROW:
             path = path.args[0]
@@ -175,7 +178,8 @@ class _AliasRelocation:
         holes: dict[str, Any] = {"C": whole, "X": self.name, "O": symbols.named(body, own, node)}
         holes |= {"K": body.new_name(key), "P": body.new_name(key), "G": key}
         if isinstance(outer.type, DictType):
-            forms, index = ["K = O", "P = G"], "K"
+            forms = ["K = O", "P = G"]
+            index = "K"
         elif isinstance(outer.type, SeqType) and outer.type.spelled and not outer.type.slides:
             forms = ["K = O % len(C)", "P = G + len(C) if G < 0 else G"]
         else:
@@ -231,13 +235,15 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
     classes = ("list",) if isinstance(node.iter, ast.Subscript) else ("list", "deque")
     if path is None or getattr(path.type, "spelled", "") not in classes:
         return node
-    left, index = body.new_name(whole, "left"), body.new_name(whole, "index")
+    left = body.new_name(whole, "left")
+    index = body.new_name(whole, "index")
     holes = {"C": whole, "L": left, "I": index, "X": node.target}
     first = [written(form, node.target, **holes) for form in ("I = len(C) - L", "X = C[I]")]
     distances = written("range(len(C), 0, -1)", node.iter, C=whole)
     target = edited(left, ctx=ast.Store())
     made = edited(node, target=target, iter=distances, body=[*first, *node.body])
-    since, excused = len(body.unit[AliasTable].changes), frozenset(map(body.span, removals))
+    since = len(body.unit[AliasTable].changes)
+    excused = frozenset(map(body.span, removals))
     return noted(made, loop_sources.INDEXED, loop_sources.LoopIndexSource(whole, since, excused))
 
 

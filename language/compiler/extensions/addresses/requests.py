@@ -100,7 +100,8 @@ class _ByRefRewriter:
     """Rewrites one function. With `result`, its caller wants an address."""
 
     def __init__(self, body: Builder, result: bool) -> None:
-        self.body, self.result = body, result
+        self.body = body
+        self.result = result
         values = defaultdict(list)
         for target, value in (pair for node in ast.walk(body.node) for pair in _stores(node)):
             for name in scopes.names_in(target):
@@ -119,7 +120,8 @@ class _ByRefRewriter:
         self.names |= {name.id for name in names if body.span(name) in (body.unit.lost or ())}
 
     def function(self) -> ast.FunctionDef:
-        node, before = self.body.node, -1
+        node = self.body.node
+        before = -1
         while before != len(self.names) + len(self.mixed):
             before = len(self.names) + len(self.mixed)
             made = self._copied(node.body)
@@ -131,7 +133,8 @@ class _ByRefRewriter:
     def _called(self, node: ast.expr) -> Any:
         if not isinstance(node, ast.Call):
             return None
-        name, function = getattr(node.func, "id", ""), self.body.function
+        name = getattr(node.func, "id", "")
+        function = self.body.function
         if name in function.__code__.co_varnames:
             return None
         return global_named(function, node.func) or getattr(builtins, name, None)
@@ -215,7 +218,8 @@ class _ByRefRewriter:
 
     def _goes_on(self, again: ast.Assign) -> bool:
         """True if the function may change an object after it has stored it in the state."""
-        body, name = self.body, ast.unparse(again.targets[0])
+        body = self.body
+        name = ast.unparse(again.targets[0])
         local = getattr(root_of(again.value), "id", "") in self.own
         nested = hasattr(body.function, "enclosing")
         if local or nested or any(is_property(body, one) for one in ast.walk(again)):
@@ -319,10 +323,12 @@ class _ByRefRewriter:
     def _unfiltered(self, node: ast.For) -> ast.For | None:
         """A loop over a lazy filter, as one that tests each element when its turn has come."""
         each = written("_each", node.iter)
-        only, test = written("[E]", each, E=each), node.iter
+        only = written("[E]", each, E=each)
+        test = node.iter
         match node.iter:
             case ast.GeneratorExp(ast.Name(name), [part]) if ast.unparse(part.target) == name:
-                source, test = part.iter, edited(test, generators=[edited(part, iter=only)])
+                source = part.iter
+                test = edited(test, generators=[edited(part, iter=only)])
             case ast.Call(_, [ast.Lambda() | ast.Constant() as function, source]) if (
                 self._called(node.iter) is filter
             ):
@@ -334,7 +340,8 @@ class _ByRefRewriter:
         return edited(node, target=edited(each, ctx=ast.Store()), iter=source, body=[turn])
 
     def _assignment(self, target: ast.expr, value: ast.expr) -> tuple[ast.expr, ast.expr]:
-        want, made = AddressMode.VALUE, self._copied(target)
+        want = AddressMode.VALUE
+        made = self._copied(target)
         match target:
             case ast.Name(name) if name in self.names:
                 if name not in self.own and self._is_made(value):
@@ -344,10 +351,12 @@ class _ByRefRewriter:
                 if once and self._is_path(value, steady=True) and not self._is_kept(value):
                     want = AddressMode.OUTER
                 else:
-                    want, made = AddressMode.ADDRESS, noted(made, LINKED, True) if once else made
+                    want = AddressMode.ADDRESS
+                    made = noted(made, LINKED, True) if once else made
             case ast.Tuple(parts) | ast.List(parts) if self._is_wanted(target):
                 if not any(isinstance(one, ast.Attribute | ast.Subscript) for one in parts):
-                    want, linked = AddressMode.ELEMENTS, self.names - self.varying - self.own
+                    want = AddressMode.ELEMENTS
+                    linked = self.names - self.varying - self.own
                     made.elts = [noted(n, LINKED, getattr(n, "id", 0) in linked) for n in made.elts]
             case ast.Subscript(ast.Name(), key) if self._is_kept(target):
                 want = AddressMode.ELEMENTS if isinstance(key, ast.Slice) else AddressMode.ADDRESS
@@ -442,7 +451,8 @@ class _ByRefRewriter:
             case ast.Dict(keys, values) if all(keys):
                 return self._with(node, values=self._each(values, AddressMode.ADDRESS))
             case ast.BinOp(left, ast.Add(), right):
-                left, right = self._as(left, AddressMode.LIST), self._as(right, AddressMode.LIST)
+                left = self._as(left, AddressMode.LIST)
+                right = self._as(right, AddressMode.LIST)
                 return edited(node, left=left, right=right)
             case ast.IfExp(_, then, orelse):
                 return self._with(node, body=self._as(then, want), orelse=self._as(orelse, want))
@@ -459,7 +469,8 @@ class _ByRefRewriter:
         return None
 
     def _call(self, node: ast.Call, want: AddressMode) -> Any:
-        called, args = self._called(node), node.args
+        called = self._called(node)
+        args = node.args
         if any(isinstance(one, ast.Starred) for one in args):
             return None
         if called in _RANKING:

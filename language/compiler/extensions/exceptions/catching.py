@@ -203,12 +203,14 @@ def _compound(
 
 
 def _called(body: Builder, node: ast.Try, first: ast.stmt, call: ast.Call) -> list[ast.stmt]:
-    flag, more = body.new_name(call, "raised"), node.body[1:]
+    flag = body.new_name(call, "raised")
+    more = node.body[1:]
     parts = ast.iter_child_nodes(call)
     if isinstance(first, ast.AugAssign) or any(effects_of(body, one) for one in parts):
         raising.refuse(body, call)
     if isinstance(first, ast.Return) and not _has_value(body, call):
-        first, more = located(ast.Expr(call), first), [edited(first, value=None)]
+        more = [edited(first, value=None)]
+        first = located(ast.Expr(call), first)
     if isinstance(first, ast.Expr):
         first = located(CallInTry([], call), first)
     elif not isinstance(first, CallInTry):

@@ -242,9 +242,11 @@ def _precondition(body: Builder, node: ast.AST) -> tuple[ast.expr, type] | None:
     """The test under which one operation succeeds. None if it always does."""
     match node:
         case ast.Subscript(whole, key, context):
-            name, args = type(context).__name__, [key]
+            name = type(context).__name__
+            args = [key]
         case ast.Call(function, [whole]) if global_named(body.function, function) is heapq.heappop:
-            name, args = "pop", []
+            name = "pop"
+            args = []
         case ast.Call(ast.Attribute(whole, name), args, []):
             pass
         case ast.Call(ast.Name("int"), [whole]) if not types.is_string(body.peek(whole).type):

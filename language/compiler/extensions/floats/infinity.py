@@ -67,7 +67,8 @@ def translated(body: Builder, node: MaybeInfinite, _: Type | None) -> Expr:
 
 
 def _added(body: Builder, node: ast.BinOp) -> Expr:
-    block, calculated = blocks.PureBlock(body, node), construct.calculated
+    block = blocks.PureBlock(body, node)
+    calculated = construct.calculated
     kind = IntType(-_LARGE, _LARGE)
     a, b = (block.let(block.fitted(body.int_expression(x), kind)) for x in (node.left, node.right))
     b = calculated(Op.NEG, b) if isinstance(node.op, ast.Sub) else b
@@ -93,7 +94,8 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
     parents = parents_in(body.node)
     signs = {one: sign for one in parents if (sign := symbols.infinity_sign(body, one))}
     signs = {one: sign for one, sign in signs.items() if parents[one] not in signs}
-    extended, count = set(signs), 0
+    extended = set(signs)
+    count = 0
     while count < (count := len(extended)):
         groups = [one for one in (_group(body, n) for n in parents) if extended & set(one[0])]
         extended |= {result for _, result in groups if result}
@@ -171,7 +173,8 @@ def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.
 @hooks.sum_of_floats.register
 def summed(body: Builder, binders: tuple[Binder, ...], value: Expr, node: ast.GeneratorExp) -> Expr:
     """`sum` of values that may be infinite."""
-    block, (finite, number) = blocks.PureBlock(body, node), construct.opened(value, INTS)
+    block = blocks.PureBlock(body, node)
+    finite, number = construct.opened(value, INTS)
     each = block.either(finite, number, construct.integer(0))
     total = block.let(comprehensions.folded(body, Fold.SUM, binders, each, node, None))
     test = Comprehension(BOOL, Fold.ALL, binders, finite, span=block.span)

@@ -35,7 +35,8 @@ def rounded(body: Builder, function: Any, node: ast.expr) -> Expr | None:
     """`ceil`, `floor` or `int` of a quotient; None for any other expression."""
     if (found := _quotient(body, node)) is None:
         return None
-    (above, below), calculated = found, construct.calculated
+    above, below = found
+    calculated = construct.calculated
     if function is math.ceil:
         return calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
     if function is int and min(construct.bounds(one).low for one in found) < 0:

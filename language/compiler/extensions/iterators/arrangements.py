@@ -190,7 +190,8 @@ def _tabled(
     block: blocks.PureBlock, binders: list[Binder], items: Expr, count: Expr, rising: bool
 ) -> LazyIterable:
     """Selections of a length that varies, by a table of all lists of positions."""
-    most, whole = most_elements(items.type), count == size(items) and not rising
+    most = most_elements(items.type)
+    whole = count == size(items) and not rising
     lengths = range(min(most, construct.bounds(count).high) + 1)
     count_of = math.comb if rising else math.perm
     if max((count_of(most, length) for length in lengths), default=0) > MOST_ARRANGED:

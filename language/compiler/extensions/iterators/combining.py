@@ -37,7 +37,8 @@ def _zipped(
 
 def _side_by_side(block: blocks.PureBlock, nodes: list[ast.expr]) -> LazyIterable:
     """`zip` of iterables of which some may be endless."""
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     finite = [one for one in nodes if not symbols.endless_function(body, one)]
     if len(finite) in (0, len(nodes)):
         return _zipped(block, [streams.sequence(body, one) for one in nodes])
@@ -74,7 +75,8 @@ def _pairwise(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 @ITERATORS.entry(reversed)
 def _reversed(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, node, "sequence")["sequence"]
     if body.is_lazy(given):
         advice = f"write `reversed(list({ast.unparse(given)}))`"
@@ -116,7 +118,8 @@ def _filter(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 @ITERATORS.entry(itertools.product)
 def _product(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     match node:
         case ast.Call(args=[ast.Starred(rows)], keywords=[]):
             return positional.one_of_each(block, rows)

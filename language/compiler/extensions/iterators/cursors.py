@@ -35,7 +35,8 @@ _IN = "(K := next((_k for _k in range(len(S)) if _k > K and S[_k] == X), len(S))
 @hooks.name_iterator.register
 def revise(body: Builder, source: ast.expr) -> None:
     """Turn an iterator into a list and an index, if only `next` and `in` read it. Else returns."""
-    parents, kind = parents_in(body.node), symbols.endless_function(body, source)
+    parents = parents_in(body.node)
+    kind = symbols.endless_function(body, source)
     match store := parents.get(source):
         case ast.Assign([ast.Name(name) as target]) if kind in _NEXT:
             later = idioms.following(body.node, store)

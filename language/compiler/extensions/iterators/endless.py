@@ -43,7 +43,8 @@ def progression(body: Builder, node: ast.Call) -> list[ast.expr]:
 def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> InfiniteIterator:
     """An endless iterator. The binders evaluate its arguments."""
     assert isinstance(node, ast.Call)
-    body, calculated = block.body, construct.calculated
+    body = block.body
+    calculated = construct.calculated
     function = symbols.endless_function(body, node)
     if function is itertools.count:
         given = progression(body, node)
@@ -68,7 +69,8 @@ def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> I
 @ITERATORS.entry(itertools.count, itertools.cycle, itertools.repeat)
 def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """The first `while_limit` elements, and then a trap."""
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     if symbols.endless_function(body, node) is None:
         given = arguments.given(body, node, "object", "times=")
         return body.stream(written("[object] * times", node, **given))

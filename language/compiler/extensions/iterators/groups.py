@@ -24,7 +24,9 @@ from ...values import arguments, streams
 @ITERATORS.entry(itertools.groupby)
 def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """A pair of the key and a list for each run of elements with equal keys."""
-    body, binders, calculated = block.body, list[Binder](), construct.calculated
+    body = block.body
+    binders = list[Binder]()
+    calculated = construct.calculated
     given = arguments.given(body, node, "iterable", "key=")
     if not _is_read_in_turn(body, node):
         advice = f"make lists first: `[(k, list(g)) for k, g in {ast.unparse(node)}]`"
@@ -36,7 +38,8 @@ def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
         return item if plain else arguments.applied(body, given["key"], item)
 
     binder, first = block.below(construct.size(items))
-    own, rest = block.at(items, first), block.drop(items, first)
+    own = block.at(items, first)
+    rest = block.drop(items, first)
     class_uses.compared(body, own_key := key(own), own_key, node)
     class_uses.refuse_counters(body, own_key, own_key, node)
     goes_on = block.equal(key(block.at(items, calculated(Op.SUB, first, 1))), key(own))

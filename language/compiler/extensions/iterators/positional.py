@@ -30,7 +30,8 @@ MOST_FACTORS = 8
 
 def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`zip(*rows)`."""
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     free = arrangements.ignores_inner_order(body, block.node)
     rows = streams.once(block, body.listed(node) if free else streams.sequence(body, node), binders)
     each, row = block.each(rows)
@@ -47,7 +48,8 @@ def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
 
 def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`product(*rows)`: a binder for each row that there may be."""
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     lists = written("[[*_row] for _row in R]", node, R=node)
     rows = streams.once(block, streams.sequence(body, lists), binders)
     if (most := most_elements(rows.type)) > MOST_FACTORS:
@@ -88,7 +90,8 @@ def unzipped(body: Builder, node: ast.expr) -> Expr | None:
 
 @ITERATORS.entry(itertools.combinations_with_replacement)
 def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "r")
     items = streams.once(block, streams.sequence(body, given["iterable"]), binders)
     count = body.int_expression(given["r"])
@@ -106,7 +109,8 @@ def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 @ITERATORS.entry(itertools.accumulate)
 def _accumulate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "func=", "*", "initial=")
     items = streams.items_of(block, given["iterable"], binders)
     if "initial" in given and not scopes.is_none(given["initial"]):
@@ -129,7 +133,8 @@ def _accumulate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 @ITERATORS.entry(itertools.takewhile, itertools.dropwhile)
 def _takewhile(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, node, "predicate", "iterable")
     items = streams.items_of(block, given["iterable"], binders)
     binder, at = block.below(construct.size(items))
@@ -146,9 +151,11 @@ _BEYOND_ANY_LIST = 2**30
 
 @ITERATORS.entry(itertools.islice)
 def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     names = ["start", "stop", "step="] if len(node.args) > 2 else ["stop"]
-    given, calculated = arguments.given(body, node, "iterable", *names), construct.calculated
+    given = arguments.given(body, node, "iterable", *names)
+    calculated = construct.calculated
     source = given.pop("iterable")
     ends: dict[str, Expr] = {}
     defaults = {"start": 0, "step": 1}
@@ -212,7 +219,8 @@ def _starmap(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 @ITERATORS.entry(itertools.zip_longest)
 def _zip_longest(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "...", "fillvalue=")
     sources = [streams.items_of(block, one, binders) for one in node.args]
     fill = given.get("fillvalue") or written("None", node)

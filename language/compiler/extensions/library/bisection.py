@@ -21,7 +21,8 @@ from ...values import arguments, streams
 
 def _bisected(body: Builder, node: ast.Call, *, left: bool) -> Expr:
     """A binary search with CPython's probes, so that it agrees on unsorted lists too."""
-    block, calculated = blocks.PureBlock(body, node), construct.calculated
+    block = blocks.PureBlock(body, node)
+    calculated = construct.calculated
     given = arguments.given(body, node, "a", "x", "*", "key=")
     if not aliases.is_range(body, given["a"]):
         class_uses.indexed(body, body.peek(given["a"]), given["a"])

@@ -42,7 +42,8 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 def _may_repeat(body: Builder, value: Expr) -> bool:
     """True if a value may hold a mutable object in two places."""
-    unit, own = body.unit, aliases.itself(getattr(value, "name", ""))
+    unit = body.unit
+    own = aliases.itself(getattr(value, "name", ""))
     if not aliases.roots_in(aliases.facts_of(unit, value) - own):
         return False
     if aliases.state_path(body, value):

@@ -234,9 +234,11 @@ class _DefaultDictInserts:
     def rounds(self, stmts: Sequence[Stmt], known: KnownFacts) -> tuple[Stmt, ...]:
         """The body of a loop, which meets the second names of its earlier rounds."""
         while True:
-            twins, stale = self.twins, self.stale
+            twins = self.twins
+            stale = self.stale
             made = self.block(stmts, known)
-            self.twins, self.stale = self.twins | twins, self.stale | stale
+            self.twins = self.twins | twins
+            self.stale = self.stale | stale
             if (twins, stale) == (self.twins, self.stale):
                 return made
 
@@ -244,16 +246,20 @@ class _DefaultDictInserts:
         match stmt:
             case If(test, then, orelse):
                 first = self.before([test], known)
-                twins, stale = self.twins, self.stale
+                twins = self.twins
+                stale = self.stale
                 then = self.block(then, known.after(test, True))
                 twins, stale, self.twins, self.stale = self.twins, self.stale, twins, stale
                 orelse = self.block(orelse, known.after(test, False))
-                self.twins, self.stale = self.twins | twins, self.stale | stale
+                self.twins = self.twins | twins
+                self.stale = self.stale | stale
                 return [*first, replace(stmt, then=then, orelse=orelse)]
             case For(binder, inner):
-                first, since = self.before([binder.source], known), len(self.found)
+                first = self.before([binder.source], known)
+                since = len(self.found)
                 if binder.condition is not None:
-                    inner, binder = (If(binder.condition, inner),), replace(binder, condition=None)
+                    inner = (If(binder.condition, inner),)
+                    binder = replace(binder, condition=None)
                 inner = self.rounds(inner, _behind(known.within(binder), inner))
                 if not _is_ordered(binder):
                     self.apart(since, stmt, "loop")
@@ -316,7 +322,8 @@ class _DefaultDictInserts:
         value: Expr = expr
         inner: Expr = expr
         while isinstance(inner, Apply) and inner.op is Op.GET:
-            value, inner = dicts.stored(inner.args[0], inner.args[1], value), inner.args[0]
+            value = dicts.stored(inner.args[0], inner.args[1], value)
+            inner = inner.args[0]
         if inner is not root or not is_subtype(steps[-1].type, dicts.type_of(expr.args[0]).key):
             self.refuse("this one is inside another value", expr.span)
         return [Bind(name, root.type, value, expr.span)]

@@ -34,7 +34,8 @@ def over_keys(
     body: Builder, node: ast.For, whole: Expr, source: ast.expr, view: str, live: bool
 ) -> ast.For:
     """A loop over a view of a dict as one over its keys. Notes what `check` has to look for."""
-    values, live = view in ("values", "items"), live and isinstance(whole.type, DictType)
+    values = view in ("values", "items")
+    live = live and isinstance(whole.type, DictType)
     if values or live:
         body.shape.resolver.features.add(SpecFeature.DICTS)
         text = ast.unparse(source)
@@ -58,7 +59,9 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
     made = edited(node, iter=source)
     if view not in ("values", "items"):
         return made
-    key, target, template = written("_key", node.target), node.target, "T = V"
+    key = written("_key", node.target)
+    target = node.target
+    template = "T = V"
     match view, node.target:
         case "items", ast.Tuple([ast.Name() as key, target]):
             pass

@@ -33,10 +33,12 @@ def by_value(body: Builder, members: type[Enum], node: ast.Call) -> Expr:
         body.fail(Code.CALL, f"{members.__name__}() takes the value of a member", node)
     if issubclass(members, Flag):
         return hooks.call_on_scalars(body, members, node)
-    value, span = body.expression(node.args[0]), body.span(node)
+    value = body.expression(node.args[0])
+    span = body.span(node)
     every = enumerations.listed(body, members, node)
     assert isinstance(every.type, SeqType)
-    held, places = Local(value.type, body.unit.fresh("value")), IntType(0, len(members))
+    held = Local(value.type, body.unit.fresh("value"))
+    places = IntType(0, len(members))
     index: Expr = Const(places, len(members))
     for at, member in enumerate(members):
         pair = body.unify(held, body.constant(member.value, node), node)
@@ -48,7 +50,8 @@ def by_value(body: Builder, members: type[Enum], node: ast.Call) -> Expr:
 @hooks.compare_members.register
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`a < b` or `a <= b` of members, as Python compares them."""
-    kind, span = left.type, body.span(node)
+    kind = left.type
+    span = body.span(node)
     assert isinstance(kind, EnumType)
     if is_string(kind):
         return Apply(BOOL, op, (left, right), span=span)

@@ -61,7 +61,8 @@ def changed(
     block: blocks.PureBlock, old: Expr, name: str, node: ast.Call
 ) -> tuple[Expr, Expr | None]:
     """The new list, and the element that was popped."""
-    body, taken = block.body, None
+    body = block.body
+    taken = None
     if not isinstance(old.type, SeqType) or DEQUE in aliases.facts_of(body.unit, old):
         body.fail(Code.TYPE, "a heap is a list", node, "declare it as `list[...]`")
     ordering.require_fixed(body, old, node)
@@ -77,7 +78,8 @@ def changed(
         heap = block.local(block.within(block.take(moved, integer(-1)), most_elements(old.type)))
         _sink(block, heap, integer(0))
     else:
-        heap, inner = block.local(old), blocks.PureBlock(body, node)
+        heap = block.local(old)
+        inner = blocks.PureBlock(body, node)
         parents = construct.calculated(Op.FLOORDIV, size(old), 2)
         binder, done = block.below(parents)
         top = construct.calculated(Op.SUB, parents, construct.calculated(Op.ADD, done, 1))
@@ -104,7 +106,8 @@ def _move(block: blocks.PureBlock, heap: Local, at: Local, to: Expr, test: Expr)
     """Swap the element at a position with the one at `to` and follow it, while a test holds."""
     inner = blocks.PureBlock(block.body, block.node)
     to = inner.local(to)
-    one, other = inner.local(inner.at(heap, at)), inner.local(inner.at(heap, to))
+    one = inner.local(inner.at(heap, at))
+    other = inner.local(inner.at(heap, to))
     for index, item in ((at, other), (to, one)):
         inner.out.append(inner.set(heap, slices.with_item(inner, heap, index, item)))
     levels, _ = block.below(integer(most_elements(heap.type).bit_length() - 1))
@@ -119,7 +122,8 @@ def _rise(block: blocks.PureBlock, heap: Local, at: Local, top: Expr) -> None:
 
 def _sink(block: blocks.PureBlock, heap: Local, top: Expr) -> None:
     """Move an element down to a leaf along the smaller children, and up again to its place."""
-    calculated, at = construct.calculated, _position(block, heap, top)
+    calculated = construct.calculated
+    at = _position(block, heap, top)
     left, right = (calculated(Op.ADD, calculated(Op.MUL, at, 2), side) for side in (1, 2))
     tests = [calculated(Op.LE, size(heap), right), _less(block, heap, left, right)]
     child = block.either(construct.junction(Op.OR, tests), left, right)
@@ -134,7 +138,8 @@ def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     An element that is out of order follows its predecessor at once. So the result is sorted by the
     largest key that the element's input has had so far, and ties stay in the order of the inputs.
     """
-    body, binders = block.body, list[Binder]()
+    body = block.body
+    binders = list[Binder]()
     given = arguments.given(body, edited(node, args=[]), "*", "key=", "reverse=")
     down = body.condition(given["reverse"]) if "reverse" in given else None
     if down is not None and not isinstance(down, Const):

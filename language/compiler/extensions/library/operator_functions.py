@@ -43,7 +43,8 @@ def from_table(body: Builder, node: ast.Call) -> Expr | None:
         body.names[name.id] = LoadTimeConstant(value)
         return name
 
-    block, numbers = blocks.PureBlock(body, node), {key: at for at, key in enumerate(table)}
+    block = blocks.PureBlock(body, node)
+    numbers = {key: at for at, key in enumerate(table)}
     at = block.let(body.expression(edited(lookup, value=named(numbers))))
     made, *others = (body.expression(edited(node, func=named(one))) for one in table.values())
     for number, other in enumerate(others, 1):

@@ -24,7 +24,8 @@ from ...values import arguments, dict_making, dict_reads, streams
 
 def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
     """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
-    result, block = dicts.empty(kind), blocks.PureBlock(body, node)
+    result = dicts.empty(kind)
+    block = blocks.PureBlock(body, node)
     named = all(one.arg and not keys for one in node.keywords)
     if not (named and keys <= len(node.args) <= 1 + keys):
         body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)
@@ -43,13 +44,16 @@ def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -
 
 
 def _pairs(block: blocks.PureBlock, node: ast.Call, *, keys: bool) -> ast.expr:
-    body, (source, *rest) = block.body, node.args
-    form, holes = "S", {"S": source}
+    body = block.body
+    source, *rest = node.args
+    form = "S"
+    holes = {"S": source}
     if keys:
         value = dict_making.value_for(body, rest[0] if rest else written("None", node), None)
         if aliases.may_be_live(value.type):
             body.fail(Code.ALIAS, "all keys would share one object", node, "write a loop")
-        form, holes["V"] = "[(_key, V) for _key in S]", symbols.named(body, block.let(value), node)
+        form = "[(_key, V) for _key in S]"
+        holes["V"] = symbols.named(body, block.let(value), node)
     elif isinstance(source, ast.Dict) and source.keys and all(source.keys):
         pairs = zip(source.keys, source.values, strict=True)
         items = [written("K, V", node, K=k, V=v) for k, v in pairs]
@@ -86,7 +90,8 @@ def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call)
 
 
 def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
-    block, given = blocks.PureBlock(body, node), arguments.given(body, node, "key", "last=")
+    block = blocks.PureBlock(body, node)
+    given = arguments.given(body, node, "key", "last=")
     key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
     last = block.let(_is_last(body, given))
     value = block.let(dicts.item(whole, key, symbols.label_of(block.body, whole), block.span))
@@ -99,7 +104,8 @@ def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
 
 def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
-    block, key = blocks.PureBlock(body, node), dicts.type_of(whole).key
+    block = blocks.PureBlock(body, node)
+    key = dicts.type_of(whole).key
     last = block.let(_is_last(body, arguments.given(body, node, "last=")))
     index = block.either(last, construct.integer(-1), construct.integer(0))
     found = block.at(dicts.keys(whole), index)

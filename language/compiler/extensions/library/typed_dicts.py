@@ -70,7 +70,8 @@ def known(body: Builder, node: ast.expr) -> dict[str, ast.expr] | None:
         case ast.Name(name) if isinstance(
             given := getattr(body.names.get(name), "value", None), KeywordArguments
         ):
-            none, values = located(ast.Constant(None), node), given._values
+            none = located(ast.Constant(None), node)
+            values = given._values
             return {k: symbols.named(body, v, node) if v else none for k, v in values.items()}
         case ast.Call(ast.Attribute(whole, "_asdict"), [], []):
             return _attributes(body, whole, named_tuple=True)
@@ -225,7 +226,8 @@ def inferred(body: Builder, entries: Mapping[Any, types.Type]) -> types.RecordTy
         return types.INT if isinstance(kind, types.IntType) else kind
 
     keys = tuple(sorted(entries))
-    own, name = tuple((key, widened(entries[key])) for key in keys), "_".join(("dict_of", *keys))
+    own = tuple((key, widened(entries[key])) for key in keys)
+    name = "_".join(("dict_of", *keys))
     while (
         known := resolver.record_types.setdefault(name, types.RecordType(name, own, "TypedDict"))
     ).fields != own:
@@ -288,7 +290,8 @@ def _require_keys(block: blocks.PureBlock, test: Expr, message: str) -> None:
 @hooks.copied_entries.register
 def _copied_entries(body: Builder, value: Expr, target: types.Type, node: ast.expr) -> Expr:
     """A dict with fixed keys, copied into a plain dict or another TypedDict with these keys."""
-    own, wanted = typed_dict(value.type), typed_dict(target)
+    own = typed_dict(value.type)
+    wanted = typed_dict(target)
     if own and isinstance(plain := without_none(target), types.DictType) and plain.family == "dict":
         made = dicts.empty(plain)
         for (name, _), part in zip(own.fields, construct.fields_of(value), strict=True):

@@ -126,7 +126,9 @@ class _WriteAsWholeValue(DictEncoder):
 
     def __init__(self, body: Builder, stmt: Assign | Mutate) -> None:
         super().__init__(body)
-        self.stmt, self.span, self.label = stmt, stmt.span, place_name(stmt.place)
+        self.stmt = stmt
+        self.span = stmt.span
+        self.label = place_name(stmt.place)
         self.out: list[Stmt] = []
 
     def into(self, whole: Local) -> Block:
@@ -191,7 +193,9 @@ def unguarded(block: Block, ending: Local) -> Block:
     at = next((at for at, one in enumerate(block) if _has_guard(one)), None)
     if at is None:
         return block
-    first, stmt, rest = block[:at], block[at], block[at + 1 :]
+    first = block[:at]
+    stmt = block[at]
+    rest = block[at + 1 :]
     going = construct.calculated(Op.EQ, ending, GOING)
     match stmt:
         case Require(test):
@@ -201,7 +205,9 @@ def unguarded(block: Block, ending: Local) -> Block:
             return *first, If(test, unguarded(rest, ending), (stop,))
         case If(test, then, orelse):
             if live(rest, frozenset()) - live(block[at:], frozenset()):  # The arms set these.
-                then, orelse, rest = then + rest, orelse + rest, ()
+                then = then + rest
+                orelse = orelse + rest
+                rest = ()
             stmt = If(test, unguarded(then, ending), unguarded(orelse, ending))
         case For():
             stmt = unfiltered(stmt)

@@ -68,7 +68,9 @@ class LoopPermutationBuilder:
     """Builds the trials of one block. They vary the order of `loops`."""
 
     def __init__(self, body: Builder, span: nodes.SourceSpan | None, loops: set[LoopKey]) -> None:
-        self.body, self.span, self.loops = body, span, loops
+        self.body = body
+        self.span = span
+        self.loops = loops
         self.digits, self.product, self.needed = (
             nodes.Local(_COUNT, body.unit.fresh(name)) for name in ("digits", "product", "needed")
         )
@@ -147,7 +149,8 @@ class LoopPermutationBuilder:
 
     def _as_before(self, value: nodes.Local, unordered: bool) -> Block:
         """Compare a result with that of the trial before."""
-        block, kept = self._block(), self.outer.empty(value.type, 1)
+        block = self._block()
+        kept = self.outer.empty(value.type, 1)
         earlier, old = block.each(kept)
         same = _same_elements(block, old, value) if unordered else _equal(old, value)
         block.require(nodes.Comprehension(BOOL, nodes.Fold.ALL, (earlier,), same), ORDER_MATTERS)
@@ -164,7 +167,9 @@ class LoopPermutationBuilder:
 
     def _permuted(self, loop: nodes.For) -> Block:
         """A loop in the order that the digits give."""
-        block, gather, pick = self._block(), self._block(), self._block()
+        block = self._block()
+        gather = self._block()
+        pick = self._block()
         own = nodes.Local(loop.binder.type, loop.binder.name)
         rest = block.empty(own.type, max(1, min(construct.rounds_of([loop.binder]), MOST_ORDERED)))
         left = construct.size(rest)

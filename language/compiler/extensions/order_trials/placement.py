@@ -74,7 +74,8 @@ class _OrderCheckInserter:
     """`later` is always the locals that are read after the statements at hand."""
 
     def __init__(self, body: Builder, doubts: OrderRiskLoops) -> None:
-        self.body, self.doubts = body, doubts
+        self.body = body
+        self.doubts = doubts
 
     def inside(self, node: Any) -> Any:
         """Check the loops inside expressions."""
@@ -88,7 +89,8 @@ class _OrderCheckInserter:
         out: list[Stmt] = []
         while block:
             length = self._tried(block, later)
-            first, block = block[: length or 1], block[length or 1 :]
+            first = block[: length or 1]
+            block = block[length or 1 :]
             after = live(block, later)
             if length:
                 out.append(self._trials(first, after))
@@ -128,7 +130,8 @@ class _OrderCheckInserter:
 
     def _tried(self, block: Block, later: Names) -> int:
         """The number of leading statements to try together: until no scratch is read any more."""
-        head, loops = block[0], self._doubted(block[:1])
+        head = block[0]
+        loops = self._doubted(block[:1])
         if not loops or not can_try(head):
             return 0
         scratch = {name for loop in loops for name in self._scratch(loop)}

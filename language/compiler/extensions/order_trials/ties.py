@@ -48,9 +48,11 @@ def lifted(unit: CompileUnit, root: N, found: set[LoopKey]) -> N:
     if not isinstance(root, Action):
         return rewritten(root, Bind, lift)
     # The guards that give parameters their values have to come before any trial.
-    drawn, at = {one.name for one in root.parameters if is_open(one.type)}, 0
+    drawn = {one.name for one in root.parameters if is_open(one.type)}
+    at = 0
     while drawn and at < len(root.body):
-        drawn, at = drawn - locals_read(root.body[at]), at + 1
+        drawn = drawn - locals_read(root.body[at])
+        at = at + 1
     made = replace(root, body=root.body[:at] + rewritten(root.body[at:], Bind, lift))
     return cast(N, made) if found else root
 

@@ -44,7 +44,9 @@ class Desk:
     control = Control.IN_PROCESS
 
     def __init__(self, then=None):
-        self.then, self.entered, self.winners = then, set(), set()
+        self.then = then
+        self.entered = set()
+        self.winners = set()
 
     def start(self, parameters, flaws):
         return type(self)(self.then)
@@ -203,7 +205,9 @@ def test_a_thread_that_raises_once_close_releases_it_fails_the_run():
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
 def test_a_thread_of_a_closed_session_is_not_blamed_on_the_next():
-    released, first, second = threading.Event(), BackgroundTasks(), BackgroundTasks()
+    released = threading.Event()
+    first = BackgroundTasks()
+    second = BackgroundTasks()
     thread = threading.Thread(target=lambda: released.wait() and fail())
     with watching():
         first.enter()
@@ -226,7 +230,8 @@ def test_a_dead_task_is_blamed_for_the_call_that_waits_for_it():
 
 
 def test_pending_work_is_named_and_ends_with_its_session():
-    running, gate = [], threading.Event()
+    running = []
+    gate = threading.Event()
 
     async def remind(desk):
         running.append(desk)
@@ -277,7 +282,8 @@ class Queued(Desk):
 
     def __init__(self, then=None):
         super().__init__()
-        self.queue, self.waiting = asyncio.Queue(), 0
+        self.queue = asyncio.Queue()
+        self.waiting = 0
         self.work = asyncio.create_task(self.serve())
 
     async def serve(self):

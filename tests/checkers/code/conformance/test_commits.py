@@ -138,7 +138,10 @@ def awaiting(*calls):
     return "; await asyncio.sleep(0); ".join(f"self.own.{one}" for one in calls)
 
 
-BEGIN, DEBIT, CREDIT, COMMIT = "db.execute('begin')", "add('debit')", "add('credit')", "db.commit()"
+BEGIN = "db.execute('begin')"
+DEBIT = "add('debit')"
+CREDIT = "add('credit')"
+COMMIT = "db.commit()"
 
 
 @pytest.mark.parametrize(

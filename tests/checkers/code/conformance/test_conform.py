@@ -61,7 +61,8 @@ class Building:
 
     def __init__(self, at: Refuses | None = None) -> None:
         self.at = at
-        self.floor, self.past = 0, [""]
+        self.floor = 0
+        self.past = [""]
         self.begun: list[int] = []
         self.open: list[Building] = []
 
@@ -233,7 +234,8 @@ def test_what_is_no_divergence(error: Exception, agreement: ConformanceVerdict) 
 
 
 def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_clock) -> None:
-    pauses, over = [], threading.Event()
+    pauses = []
+    over = threading.Event()
 
     def hangs(building: Building, action: str) -> None:
         if action == "home":
@@ -252,7 +254,8 @@ def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_c
 
 def held_until(stop: Callable[[], None], **options: float):
     """Conform, with a first step that returns only after `stop` has been called and noticed."""
-    begun, noticed = threading.Event(), threading.Event()
+    begun = threading.Event()
+    noticed = threading.Event()
     ticks = iter([stop])
 
     def tick(_: str) -> None:
@@ -387,7 +390,8 @@ class Kettle(Spec):
 
 def test_what_a_timer_may_do_is_no_answer_to_a_request() -> None:
     class Obedient(Copied):
-        on, boils = True, False
+        on = True
+        boils = False
 
         def apply(self, label: Label, before: object, after: object) -> None:
             if not self.on or (self.boils and label.action != "switch_off"):

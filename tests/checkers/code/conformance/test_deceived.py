@@ -121,7 +121,8 @@ class Hasty(Library):
     """Changes first, and asks afterwards."""
 
     def lend(self, reader: Any) -> None:
-        before, self.owner = self.owner, reader
+        before = self.owner
+        self.owner = reader
         if before is not None:
             raise StepRefused("lent")
         self.past.add(reader)
@@ -353,7 +354,8 @@ def showing(project):
 
 
 def test_every_tool_says_what_was_never_shown():
-    half, blind = showing(lambda self: {"past": self.past}), showing(lambda self: {})
+    half = showing(lambda self: {"past": self.past})
+    blind = showing(lambda self: {})
     assert followed(half).notes == ("variables that were not compared: owner",)
     result = walked(half)
     assert [str(one) for one in result.omissions if one.is_doubt] == [

@@ -55,7 +55,9 @@ class ByMessage(UnorderedNetwork[Offer | Ack], Stored):
 
 class WritesAgain:
     def __init__(self, disk, acknowledge):
-        self.disk, self.acknowledge, self.seen = disk, acknowledge, disk["stored"]
+        self.disk = disk
+        self.acknowledge = acknowledge
+        self.seen = disk["stored"]
 
     async def write(self):
         await asyncio.sleep(0.001)
@@ -90,7 +92,8 @@ class Session:
     has_network: bool
 
     def begin(self, initial):
-        self.disk, self.network = {"stored": False}, set()
+        self.disk = {"stored": False}
+        self.network = set()
         self.boot()
 
     def boot(self):
@@ -116,7 +119,8 @@ class Session:
 @dataclass
 class Adapter:
     kind: type = WritesAgain
-    control, concurrent = Control.SCHEDULED, True
+    control = Control.SCHEDULED
+    concurrent = True
 
     def start(self, parameters, flaws):
         return Session(self.kind, "duplicating" in parameters)

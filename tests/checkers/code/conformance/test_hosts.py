@@ -233,7 +233,8 @@ def test_a_stage_that_was_asked_for_and_cannot_run_is_a_doubt(tested):
 @pytest.mark.parametrize(("service", "is_right"), [("OneWrite", True), ("TwoWrites", False)])
 def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, is_right):
     monkeypatch.syspath_prepend(".")
-    spec, adapters = __import__("till"), __import__("till_adapter")
+    spec = __import__("till")
+    adapters = __import__("till_adapter")
     instance = Instance.from_ir(instantiate(spec.Till).ir)
     result = conform(instance, adapters.adapter(service), stages=["crashes"])
     assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.tears)) == (is_right, True)

@@ -86,8 +86,12 @@ class Right:
 
     def start(self, parameters, flaws):
         session = type(self)()
-        session.log, session.read, session.votes = [], 0, set()
-        session.decided, session.tries, session.failed = False, 0, False
+        session.log = []
+        session.read = 0
+        session.votes = set()
+        session.decided = False
+        session.tries = 0
+        session.failed = False
         session.parameters = parameters
         return session
 
@@ -211,7 +215,8 @@ class HoldsTwo(Right):
 
 class TriesOnce(Right):
     def retry(self):
-        self.failed, self.tries = self.tries == 1, 1
+        self.failed = self.tries == 1
+        self.tries = 1
 
 
 class NamesTwo(Right):
@@ -419,7 +424,8 @@ class Dispenser:
     control = Control.SCHEDULED
 
     def __init__(self, answer):
-        self.answer, self.issued = answer, 0
+        self.answer = answer
+        self.issued = 0
 
     def start(self, parameters, flaws):
         return Dispenser(self.answer)

@@ -390,7 +390,8 @@ def test_an_error_of_the_judge_is_not_blamed_on_the_code(conform, monkeypatch):
 
 @pytest.mark.parametrize(("name", "status"), [("Right", 0), ("NobodyIsRefused", 1)])
 def test_an_order_that_leaves_the_bounds_is_not_judged(conform, name, status):
-    guard, more = "require(self.owner is None)", "within(self.grabs < 1, 'more'); self.grabs += 1"
+    guard = "require(self.owner is None)"
+    more = "within(self.grabs < 1, 'more'); self.grabs += 1"
     counted = SEAT.replace(guard, f"{guard}; {more}")
     counted += "    grabs: Annotated[int, between(0, 1)] = 0\n"
     imports = "from typing import Annotated\nfrom quorate.language import between, within"

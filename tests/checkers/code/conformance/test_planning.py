@@ -62,14 +62,16 @@ def test_all_moves_are_made_in_few_steps(seed: int) -> None:
     moves = some_graph(seed)
     every = np.ones(moves.number, bool)
     runs = planned(moves, every, every)
-    steps, best = sum(map(len, runs)), optimum(moves)
+    steps = sum(map(len, runs))
+    best = optimum(moves)
     assert least_steps(moves) <= best
     assert best <= steps <= 1.4 * best + 5
 
 
 @pytest.mark.parametrize("seed", range(60))
 def test_what_is_wanted_is_made_without_what_cannot_be_used(seed: int) -> None:
-    moves, chance = some_graph(seed), np.random.default_rng(seed)
+    moves = some_graph(seed)
+    chance = np.random.default_rng(seed)
     wanted = chance.random(moves.number) < 0.3
     usable = chance.random(moves.number) < 0.8
     planned(moves, wanted, usable)

@@ -55,9 +55,12 @@ def history(
     operations: Sequence[str] | None = None,
 ) -> list[Event]:
     """The events of a linearizable history. Without a number of `values`, they are distinct."""
-    fresh, states, events = count(1), dict[str, Any](), list[Event]()
+    fresh = count(1)
+    states = dict[str, Any]()
+    events = list[Event]()
     under_way: dict[int, tuple[Event, str]] = {}
-    names, processes = list(range(clients)), count(clients)
+    names = list(range(clients))
+    processes = count(clients)
 
     def value_for(f: str, key: str) -> Any:
         new: Any = chance.randrange(values) if values else next(fresh)
@@ -72,7 +75,8 @@ def history(
         if client not in under_way:
             if size:
                 size -= 1
-                f, key = chance.choice(operations or OPERATIONS[model]), str(chance.randrange(keys))
+                f = chance.choice(operations or OPERATIONS[model])
+                key = str(chance.randrange(keys))
                 call = {"process": names[client], "type": "invoke", "f": f}
                 call |= {"key": key} if keys > 1 or model == "key-value" else {}
                 events.append(call | {"value": value_for(f, key)})
@@ -94,7 +98,8 @@ def mutated(chance: Random, events: list[Event]) -> list[Event]:
     """The events with another answer, another outcome, or an answer that comes earlier."""
     events = list(events)
     at = chance.choice([n for n, one in enumerate(events) if one["type"] != "invoke"])
-    one, roll = events[at], chance.random()
+    one = events[at]
+    roll = chance.random()
     call = max(n for n in range(at) if events[n]["process"] == one["process"])
     like = [x["value"] for x in events if x["f"] == one["f"] and x["type"] == "ok"]
     if roll < 0.2:

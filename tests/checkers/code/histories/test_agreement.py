@@ -26,10 +26,12 @@ MIXES = [
 
 def verdicts(events, name, *, asking=True):
     """The verdict of each checker that applies to a history of one key."""
-    model, paired = MODELS[name], History("")
+    model = MODELS[name]
+    paired = History("")
     paired.fill(enumerate(events), BUDGET)
     operations = [one for one in paired.operations if one.outcome != "fail"]
-    cells, found = model.cells(operations, BUDGET), {}
+    cells = model.cells(operations, BUDGET)
+    found = {}
     if asking or cells is None:
         found["asking"] = LinearizationSearch(model, operations, None, BUDGET).run()
     if cells is not None:
@@ -120,7 +122,8 @@ def test_all_small_histories(model, size):
 def test_generated_and_mutated_histories(model, operations):
     seen = Counter()
     for events in cases(model, operations, by_depth(250, 5000), (2, 8)):
-        right, found = has_order(events, model), verdicts(events, model)
+        right = has_order(events, model)
+        found = verdicts(events, model)
         assert set(found.values()) == {right}, (events, found)
         seen[right] += 1
     assert min(seen[True], seen[False]) > 10
@@ -146,12 +149,11 @@ def test_the_prefix_is_the_longest_and_the_conflict_is_one(
         if not found:
             assert (found.right, found.reason) == (found.wrong, ""), events
             assert has_order(events[: found.right], model), events
-            prefix, calls = events[: found.right + 1], {one.call for one in found.conflict}
+            prefix = events[: found.right + 1]
+            calls = {one.call for one in found.conflict}
             assert not has_order(prefix, model), events
-            ends, first = (
-                calls | {one.end for one in found.conflict},
-                [x.call for x in found.earlier],
-            )
+            ends = calls | {one.end for one in found.conflict}
+            first = [x.call for x in found.earlier]
             alone = [x for at, x in enumerate(prefix) if at in ends]
             assert first or not has_order(alone, model), events
             is_whole = model == "set" and not first

@@ -104,7 +104,8 @@ def judged(found):
     return bool(found), [kind for kind in kinds if kind != "NO_EFFECT_SEEN"]
 
 
-PUT, NOT_COMPARED = ("put", 5, None), ["UNCOMPARED_ANSWER"]
+PUT = ("put", 5, None)
+NOT_COMPARED = ["UNCOMPARED_ANSWER"]
 
 
 @pytest.mark.parametrize(
@@ -183,6 +184,7 @@ def test_types_that_a_table_has_lost(tmp_path):
     path = tmp_path / "rows.csv"
     path.write_text("op,value,start,end\nput,1,1,2\nappend,2,3,4\nget,12,5,6\n")
     assert judged(check_history(path, "key-value")) == (False, ["MIXED_TYPES"])
-    put, get = events(PUT), events(("get", None, None))
+    put = events(PUT)
+    get = events(("get", None, None))
     history = [*(x | {"key": 1} for x in put), *(x | {"key": "1"} for x in get)]
     assert judged(check_history(history, "key-value")) == (True, ["MIXED_TYPES"])

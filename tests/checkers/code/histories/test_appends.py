@@ -16,7 +16,10 @@ def transactions(chance, size, *, values, wrong, lost, texts=False, alone=False)
 
     With `alone`, each is a plain operation on one key, and some are deletes or swaps.
     """
-    fresh, states, events, under_way = iter(range(1, 99)), {}, [], {}
+    fresh = iter(range(1, 99))
+    states = {}
+    events = []
+    under_way = {}
     past = [None]
 
     def step():
@@ -64,7 +67,8 @@ def transactions(chance, size, *, values, wrong, lost, texts=False, alone=False)
 @pytest.mark.parametrize("texts", [False, True])
 @pytest.mark.parametrize("values", [None, 3])
 def test_the_verdict_and_the_prefix_are_those_of_brute_force(alone, texts, values):
-    chance, seen = Random(0), Counter()
+    chance = Random(0)
+    seen = Counter()
     for _ in range(by_depth(50, 4000)):
         options = {"values": values, "texts": texts, "alone": alone}
         events = transactions(chance, chance.randint(2, 8), wrong=0.4, lost=0.1, **options)

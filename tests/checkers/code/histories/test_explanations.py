@@ -51,7 +51,8 @@ def kind_if_true(sentence, every, size, model, first):
         assert ends[who[0]][1]["type"] == "fail"
         return "failed"
     if " both " in sentence:
-        one, other = calls[who[0]], calls[who[1]]
+        one = calls[who[0]]
+        other = calls[who[1]]
         assert one[1]
         assert other[1]
         if old := re.search("succeeded from (.*)", sentence):
@@ -96,7 +97,9 @@ def kind_if_true(sentence, every, size, model, first):
 def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, monkeypatch):
     if with_past:
         monkeypatch.setattr(explaining, "_is_long", lambda core: len(core) > 1)
-    chance, kinds, name = Random(model), Counter(), model.replace("txn", "key-value")
+    chance = Random(model)
+    kinds = Counter()
+    name = model.replace("txn", "key-value")
     for _ in range(by_depth(60, 2500)):
         if model == "txn":
             events = transactions(chance, chance.randint(3, 7), values=2, wrong=0.3, lost=0.1)
@@ -106,7 +109,8 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
         events = [*named_by_call(events)]
         if found := check_history(events, name):
             continue
-        prefix, first = events[: found.wrong + 1], [one.call for one in found.earlier]
+        prefix = events[: found.wrong + 1]
+        first = [one.call for one in found.earlier]
         calls = {one.call for one in found.conflict}
         if getattr(found, "anomalies", ()):
             # They may lie beyond the first wrong event, and have tests in `isolation/`.
@@ -150,7 +154,8 @@ def handovers(count):
     """Two processes pass a lock on. Each release overlaps the next acquire."""
     steps = [(0, "invoke", "acquire"), (0, "ok", "acquire")]
     for n in range(count):
-        old, new = n % 2, 1 - n % 2
+        old = n % 2
+        new = 1 - n % 2
         pairs = (new, "acquire"), (old, "release")
         steps += [(who, kind, f) for kind in ("invoke", "ok") for who, f in pairs]
     return [dict(zip(("process", "type", "f"), one, strict=True)) for one in steps]

@@ -260,7 +260,8 @@ def test_one_field_cannot_be_both_amount_and_count():
 
 
 def test_the_page_names_the_file_of_each_operation_and_fault(tmp_path):
-    history, fault = events(*STALE), {"process": "nemesis", "type": "info", "f": "kill", "time": 1}
+    history = events(*STALE)
+    fault = {"process": "nemesis", "type": "info", "f": "kill", "time": 1}
     a, b = saved(tmp_path, a=history[:2], b=[fault, *history[2:]])
     drawn = drawing(check_history([a, b], "key-value"))
     assert [one[-1] for one in drawn["operations"]] == [str(a), str(b)]

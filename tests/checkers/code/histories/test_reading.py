@@ -76,7 +76,8 @@ def lines(*events, **more):
 
 @pytest.mark.parametrize("form", FORMS)
 def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
-    text, clean = FORMS[form], facts(check_history(EVENTS, "cas-register"))
+    text = FORMS[form]
+    clean = facts(check_history(EVENTS, "cas-register"))
     saved = [text, text.replace("\n", "\r\n"), "\n" + text.replace("\n", "\n \n")]
     for content in (
         *saved,
@@ -91,7 +92,8 @@ def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
 def test_a_last_line_that_is_cut_anywhere_is_refused_or_left_out(form, tmp_path):
     write = {"json": json.dumps, "edn": as_map, "log": as_logged}[form]
     call = {"process": 99, "type": "invoke", "f": "read", "value": None}
-    text, last = FORMS[form] + write(call) + "\n", write(call | {"type": "ok", "value": 1234})
+    text = FORMS[form] + write(call) + "\n"
+    last = write(call | {"type": "ok", "value": 1234})
     for size in range(1, len(last)):
         with pytest.raises(UsageError, match=f":{text.count(chr(10)) + 1}: the file is cut off"):
             judged(tmp_path, text + last[:size])
@@ -101,7 +103,8 @@ def test_a_last_line_that_is_cut_anywhere_is_refused_or_left_out(form, tmp_path)
 
 def test_a_list_that_is_cut_anywhere_keeps_its_whole_events(tmp_path):
     call = {"process": 0, "type": "invoke", "f": "read", "value": None}
-    first, last = f"[{json.dumps(call)}", ",\n" + json.dumps(call | {"type": "ok", "value": "é"})
+    first = f"[{json.dumps(call)}"
+    last = ",\n" + json.dumps(call | {"type": "ok", "value": "é"})
     for size in range(len(last)):
         with pytest.raises(UsageError, match="the file is cut off"):
             judged(tmp_path, first + last[:size])

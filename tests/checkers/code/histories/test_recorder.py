@@ -115,7 +115,8 @@ def test_arguments_by_name_and_objects_in_lists(old, right):
 
 
 def test_an_answer_may_contain_itself():
-    recorder, answer = Recorder(), []
+    recorder = Recorder()
+    answer = []
     answer.append(answer)
     recorder.wrap(Echo()).read(answer)
     assert ends(recorder) == [("ok", "[[...]]")]

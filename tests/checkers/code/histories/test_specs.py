@@ -122,7 +122,9 @@ def run(*calls, **more):
 
 
 def test_a_spec_agrees_with_brute_force():
-    chance, model, seen = Random(0), SpecModel(Fifo), set()
+    chance = Random(0)
+    model = SpecModel(Fifo)
+    seen = set()
     for _ in range(by_depth(60, 1500)):
         events = mutated(chance, history(chance, "queue", 6, 3, values=3, keys=2, lost=0.1))
         for sequential in (False, True):

@@ -16,11 +16,13 @@ from quorate.tests.depth import by_depth
 
 def operations(chance):
     """Whole operations on a coarse clock. Each process's are in its own order."""
-    found, keys = [], chance.choice(["a", "ab"])
+    found = []
+    keys = chance.choice(["a", "ab"])
     for process in range(chance.choice([2, 2, 3])):
         now = chance.randrange(2)
         for _ in range(chance.randint(1, 3 if process == 0 else 2)):
-            f, end = chance.choice(["read", "write"]), now + chance.choice([0, 0, 1])
+            f = chance.choice(["read", "write"])
+            end = now + chance.choice([0, 0, 1])
             value = chance.choice([1, 2] + [None] * (f == "read"))
             one = {"process": process, "f": f, "key": chance.choice(keys), "value": value}
             kind = chance.choice(["ok"] * 10 + ["info", "fail"])
@@ -39,12 +41,14 @@ def has_order(whole, *, timed=True):
 
     left = [at for at, one in enumerate(whole) if one["type"] != "fail"]
     for order in permutations(left):
-        states, done = {}, set()
+        states = {}
+        done = set()
         for at in order:
             if all(whole[x]["type"] != "ok" or x in done for x in left):
                 return True
             one = whole[at]
-            state, is_ok = states.get(one["key"]), one["type"] == "ok"
+            state = states.get(one["key"])
+            is_ok = one["type"] == "ok"
             states[one["key"]] = step(
                 "register", state, one["f"], one["value"], is_ok, one["value"]
             )
@@ -70,7 +74,8 @@ def test_equal_times_have_one_meaning():
     for seed in range(by_depth(120, 20_000)):
         chance = Random(seed)
         whole = operations(chance)
-        events, right = as_events(whole), has_order(whole)
+        events = as_events(whole)
+        right = has_order(whole)
         rank = {(p, t): chance.random() for p in range(3) for t in range(9)}
         ordered = sorted(events, key=lambda x: (x["time"], rank[x["process"], x["time"]]))
         for form, order in ((whole, None), (events, None), (ordered, None), (ordered, "time")):
@@ -132,7 +137,8 @@ def test_an_order_of_processes_that_is_too_hard_is_no_pass(monkeypatch):
     ],
 )
 def test_times_of_different_clocks_are_a_doubt(first, second, is_doubt):
-    write, read = ("write", 1, first), ("read", None, second)
+    write = ("write", 1, first)
+    read = ("read", None, second)
     whole = [{"f": f, "value": x, "start": t, "end": t} for f, x, t in (write, read)]
     for history in (whole, as_events([x | {"process": 0, "key": 0, "type": "ok"} for x in whole])):
         assert ("doubt: the times" in str(check_history(history, "register"))) is is_doubt

@@ -24,7 +24,9 @@ def sync_folder(folder):
 
 def read_log(path, mistake):
     """The whole records, and where they end."""
-    data, records, end = path.read_bytes() if path.exists() else b"", [], 0
+    data = path.read_bytes() if path.exists() else b""
+    records = []
+    end = 0
     while end + HEAD.size <= len(data):
         size, checksum = HEAD.unpack_from(data, end)
         body = data[end + HEAD.size :][:size]
@@ -101,7 +103,8 @@ def plainly(mistake=""):
 
 def served_by_threads(mistake=""):
     """A server with a writer of its own, and a client that asks again if it has no answer."""
-    requests, answers = queue.Queue(), queue.Queue()
+    requests = queue.Queue()
+    answers = queue.Queue()
 
     def serve(folder, acknowledged):
         while requests.get():

@@ -138,7 +138,8 @@ class Forgetful(DelayChooser):
 
     def __init__(self, choose=lambda number, size: 0):
         super().__init__(Schedule(faults=FAULTS))
-        self.choose, self.crashes = choose, [ScheduleDecision("", "crash", target="node#1")]
+        self.choose = choose
+        self.crashes = [ScheduleDecision("", "crash", target="node#1")]
 
     def turn(self, key, timer):
         return self.crashes.pop() if timer and self.crashes else None
@@ -155,7 +156,8 @@ def tree(folder):
 
 def after_a_crash(work, chooser):
     """The files that are left, and the run. The file `old` was there before."""
-    lives, left = [], []
+    lives = []
+    left = []
 
     async def node(folder):
         lives.append(None)
@@ -257,7 +259,9 @@ def at_random(chance, folder, steps):
     """Some file operations, of which many fail."""
     names = [folder / one for one in ("old", "a", "d", "e", "d/a", "d/e", "e/a")]
     for _ in range(steps):
-        one, other, data = chance.choice(names), chance.choice(names), chance.randbytes(3)
+        one = chance.choice(names)
+        other = chance.choice(names)
+        data = chance.randbytes(3)
         with suppress(OSError):
             match chance.randrange(8):
                 case 0 | 1:

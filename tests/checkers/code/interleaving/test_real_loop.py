@@ -35,7 +35,8 @@ CALLS = {
 
 
 async def socket_calls(seed):
-    chance, told = random.Random(seed), []
+    chance = random.Random(seed)
+    told = []
     with socket.create_server(("127.0.0.1", 0)) as server:
         ends = [socket.create_connection(server.getsockname()), server.accept()[0]]
     for one in ends:
@@ -61,8 +62,10 @@ def test_sockets_answer_as_real_ones(first):
 
 
 async def tasks_and_locks(seed):
-    chance, told = random.Random(seed), []
-    lock, queue = asyncio.Lock(), asyncio.Queue(1)
+    chance = random.Random(seed)
+    told = []
+    lock = asyncio.Lock()
+    queue = asyncio.Queue(1)
 
     async def task(name, calls):
         for call in calls:

@@ -102,7 +102,8 @@ def test_a_right_program_never_fails(name, faults):
 
 
 def test_chance_and_addresses_repeat_and_do_not_depend_on_the_workers():
-    one, other = searched("by_chance"), searched("by_chance", workers=2)
+    one = searched("by_chance")
+    other = searched("by_chance", workers=2)
     assert one.schedules == other.schedules
     assert searched("by_chance", saved=one.saved).reason == one.reason
     assert searched("by_chance", seed=1).reason != one.reason
@@ -177,7 +178,8 @@ def test_wrong_options_are_refused(options):
 
 
 def only_the_racy_one_fails(path):
-    module, options = runpy.run_path(str(path)), {"time_limit": 600, "workers": 1}
+    module = runpy.run_path(str(path))
+    options = {"time_limit": 600, "workers": 1}
     assert interleave(module["racy"], schedules=3000, **options).verdict == "failed"
     assert interleave(module["fixed"], schedules=RUNS, **options)
 

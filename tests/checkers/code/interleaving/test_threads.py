@@ -136,7 +136,8 @@ def _orders_by_hand(scripts, left, last=None, holder=None):
     found = set() if able else {""}
     for at in able:
         if (rest := left - (last in able and at != last)) >= 0:
-            step, after = scripts[at][0], [*scripts[:at], scripts[at][1:], *scripts[at + 1 :]]
+            step = scripts[at][0]
+            after = [*scripts[:at], scripts[at][1:], *scripts[at + 1 :]]
             later = _orders_by_hand(after, rest, at, step == "(" or (holder and step != ")"))
             found |= {step.strip("()") + one for one in later}
     return found
@@ -146,7 +147,8 @@ def orders_agree(scripts, bound):
     found = set()
 
     def program():
-        marks, lock = [], threaded.Lock()
+        marks = []
+        lock = threaded.Lock()
         steps = {"(": lock.acquire, ")": lock.release}
 
         def follow(script):

@@ -26,7 +26,10 @@ def guard(right):
 
 
 def shop(right):
-    lock, whole, left, sold = threading.RLock(), guard(right), [1], []
+    lock = threading.RLock()
+    whole = guard(right)
+    left = [1]
+    sold = []
 
     def buy():
         with whole:
@@ -55,7 +58,8 @@ def pool_split(right=False):
 
 
 async def opposite_order(right=False):
-    a, b = Lock(), Lock()
+    a = Lock()
+    b = Lock()
 
     def take(first, second):
         with first, second:
@@ -66,7 +70,8 @@ async def opposite_order(right=False):
 
 
 def lost_update(right=False):
-    lock, count = guard(right), 0
+    lock = guard(right)
+    count = 0
 
     def add():
         nonlocal count
@@ -83,7 +88,8 @@ def lost_update(right=False):
 
 
 def lost_wake_up(right=False):
-    changed, items = threading.Condition(), []
+    changed = threading.Condition()
+    items = []
 
     def take():
         is_empty = not items
@@ -100,7 +106,8 @@ def lost_wake_up(right=False):
 
 
 def stolen_wake_up(right=False):
-    returned, idle = threading.Condition(), [1]
+    returned = threading.Condition()
+    idle = [1]
 
     def borrow():
         with returned:
@@ -117,7 +124,8 @@ def stolen_wake_up(right=False):
 
 
 def emptied_queue(right=False):
-    jobs, lock = queue.Queue(), guard(right)
+    jobs = queue.Queue()
+    lock = guard(right)
     jobs.put(1)
 
     def work():
@@ -150,7 +158,8 @@ ACCOUNTS = [Account()]
 
 
 def locks_of_import():
-    parts, seen = ACCOUNTS[0].parts, []
+    parts = ACCOUNTS[0].parts
+    seen = []
 
     def visit(name):
         with parts["changed"], parts["locks"]["a"]:
@@ -178,7 +187,9 @@ def joins_with_the_lock():
 
 
 def timer_and_barrier(right=False):
-    barrier, slots, marks = threading.Barrier(2, timeout=2), threading.Semaphore(2 - right), []
+    barrier = threading.Barrier(2, timeout=2)
+    slots = threading.Semaphore(2 - right)
+    marks = []
     watchdog = threading.Timer(10, marks.append, ["late"])
     watchdog.start()
     threading.Thread(target=lambda: [time.sleep(60) for _ in range(99)], daemon=True).start()
@@ -247,7 +258,8 @@ async def with_timer():
 
 
 def through_a_getter(right=False):
-    counts, whole = [0], guard(right)
+    counts = [0]
+    whole = guard(right)
 
     def read():
         return counts[0]
@@ -276,7 +288,8 @@ def failing_callback(right=False):
 def misuses():
     def misuse():
         refused = []
-        joins, takes = threading.current_thread().join, Lock().acquire
+        joins = threading.current_thread().join
+        takes = Lock().acquire
         for call in (joins, lambda: time.sleep(-1), lambda: takes(False, 1)):
             try:
                 call()

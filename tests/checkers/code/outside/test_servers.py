@@ -20,7 +20,8 @@ from quorate.tests.checkers.code.outside.waits import Adapter, Count
 
 __all__ = ["intercepted_once"]
 
-CONFORMS, DIVERGED = ConformanceVerdict.CONFORMS, ConformanceVerdict.DIVERGED
+CONFORMS = ConformanceVerdict.CONFORMS
+DIVERGED = ConformanceVerdict.DIVERGED
 
 
 @pytest.fixture

@@ -18,7 +18,8 @@ def on_a_real_lock():
 
 
 def deaf_to_signals(library=ctypes.CDLL):
-    native, mutex = library(None), ctypes.create_string_buffer(128)
+    native = library(None)
+    mutex = ctypes.create_string_buffer(128)
     native.pthread_mutex_init(mutex, None)
     native.pthread_mutex_lock(mutex)
     native.pthread_mutex_lock(mutex)  # deaf_to_signals
@@ -43,7 +44,9 @@ class Row:
     """A value whose lock the system keeps, as a database keeps that of a row."""
 
     def __init__(self, path, *, locks_first=True):
-        self.path, self.locks_first, self.value = path, locks_first, 0
+        self.path = path
+        self.locks_first = locks_first
+        self.value = 0
 
     def add(self):
         value = self.value
@@ -78,7 +81,8 @@ class Count(Spec):
 
 class Session:
     def __init__(self, row, also):
-        self.row, self.also = row, also
+        self.row = row
+        self.also = also
 
     def apply(self, label, before, after):
         self.also()
@@ -91,10 +95,14 @@ class Session:
 
 
 class Adapter:
-    control, concurrent = Control.SCHEDULED, True
+    control = Control.SCHEDULED
+    concurrent = True
 
     def __init__(self, path=__file__, also=int, *, threaded=False, locks_first=True):
-        self.path, self.also, self.threaded, self.locks_first = path, also, threaded, locks_first
+        self.path = path
+        self.also = also
+        self.threaded = threaded
+        self.locks_first = locks_first
 
     def start(self, parameters, flaws):
         return Session(Row(self.path, locks_first=self.locks_first), self.also)

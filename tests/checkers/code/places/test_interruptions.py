@@ -64,7 +64,9 @@ class Office:
 )
 def test_the_access_that_no_lock_protects_is_named(tmp_path, calls, line, rank):
     (file := tmp_path / "office.py").write_text(CODE)
-    office, visits, outer = runpy.run_path(str(file))["Office"](), [], sys.gettrace()
+    office = runpy.run_path(str(file))["Office"]()
+    visits = []
+    outer = sys.gettrace()
     adapter = SimpleNamespace(control=Control.IN_PROCESS)
     tracer = LineTracer(adapter, lambda code: code.co_filename == str(file))
     tracer.record(visits)

@@ -95,7 +95,8 @@ def till(request, tmp_path, monkeypatch):
 
 
 def test_calls_count_in_any_thread_or_fork(till):
-    drawer, code = till.Drawer(), till.Drawer.ring.__code__
+    drawer = till.Drawer()
+    code = till.Drawer.ring.__code__
     with recording_functions(till, till.Adapter(), till.Till) as recorder:
         assert (asyncio.run(drawer.ring()), sys.getprofile()) == (1, None)
         lifeline.start(drawer.count).join()

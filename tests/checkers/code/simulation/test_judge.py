@@ -66,12 +66,15 @@ class Kept:
     def step(self, before: State, after: State) -> list[tuple[str, int | None, int | None]]:
         changes: list[tuple[str, int | None, int | None]] = []
         for name, old, new in zip(self.names, projected(before), projected(after), strict=True):
-            was, now = self.own(old), self.own(new)
+            was = self.own(old)
+            now = self.own(new)
             if not isinstance(now, list):
-                self.before[name], self.now[name] = was, now
+                self.before[name] = was
+                self.now[name] = now
                 changes += [(name, None, None)] if was != now else []
                 continue
-            self.before[name][:], self.now[name][:] = was, now
+            self.before[name][:] = was
+            self.now[name][:] = now
             changes += [(name, at, None) for at, one in enumerate(now) if one != was[at]]
         return changes
 
@@ -79,7 +82,8 @@ class Kept:
 @pytest.mark.parametrize("name", SPECS)
 def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
     """On runs of the spec, into which values of other runs are mixed so that properties break."""
-    model, random = find(name), Random(1)
+    model = find(name)
+    random = Random(1)
     instance = build(model, {**model.instances[0].parameters, **SPECS[name]}, ())
     names = tuple(variable.name for variable in instance.ir.variables)
     runs = [
@@ -96,7 +100,8 @@ def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
     for item, number in product(judged, range(15)):
         judge = judges[item.name]
         run = random.choice(runs)
-        state, before = Kept(names, run[0]), run[0]
+        state = Kept(names, run[0])
+        before = run[0]
         assert judge.begin(state.now, state.before, instance.universe) is None
         for there in run[1:]:
             after = there if number % 5 == 0 else mixed(random, before, there, runs)

@@ -28,7 +28,8 @@ class Counter(Spec):
 
 def judged(name, count):
     instance = instantiate(Counter)
-    judge, state = InvariantMonitor(instance.ir, instance.universe, [name]), {"count": count}
+    judge = InvariantMonitor(instance.ir, instance.universe, [name])
+    state = {"count": count}
     return judge.begin(state, state, instance.universe), list(judge.not_judged)
 
 

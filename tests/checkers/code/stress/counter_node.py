@@ -5,8 +5,11 @@ import sys
 from collections import deque
 from itertools import count
 
-SERVICE, SYNCS = sys.argv[1], "sync" in sys.argv
-numbers, waiting, added = count(1), deque(), 0
+SERVICE = sys.argv[1]
+SYNCS = "sync" in sys.argv
+numbers = count(1)
+waiting = deque()
+added = 0
 
 
 def send(to, body):
@@ -26,7 +29,8 @@ while True:
     body = message["body"]
     reply = {"type": f"{body['type']}_ok", "in_reply_to": body["msg_id"]}
     if body["type"] == "init":
-        me, nodes = body["node_id"], body["node_ids"]
+        me = body["node_id"]
+        nodes = body["node_ids"]
     elif body["type"] == "add":
         ask(type="write", key=me, value=(added := added + body["delta"]))
     else:

@@ -5,7 +5,12 @@ import sys
 from itertools import count
 
 MISTAKE = sys.argv[1] if sys.argv[1:] else ""
-numbers, waiting, messages, counts, others, me = count(1), {}, set(), {}, [], ""
+numbers = count(1)
+waiting = {}
+messages = set()
+counts = {}
+others = []
+me = ""
 
 
 def send(to, body):
@@ -35,7 +40,8 @@ def answer(body):
 
 
 for line in sys.stdin:
-    source, body = (message := json.loads(line))["src"], message["body"]
+    source = (message := json.loads(line))["src"]
+    body = message["body"]
     if body["type"] == "init":
         me = body["node_id"]
         others = [one for one in body["node_ids"] if one != me]

@@ -61,7 +61,8 @@ def test_logs_beyond_the_memory_end_at_one_moment(cluster, tmp_path, mebibytes, 
 def test_faults_after_the_wrong_event_are_not_blamed(cluster, tmp_path, monkeypatch, line, faults):
     """In each of three seconds there is one fault, and each node logs two lines."""
     wrong = EventLogVerdict(EventLogOutcome.NOT_VALID, "", line=line)
-    logs, injected = RunEventLogs(cluster, tmp_path, None), []
+    logs = RunEventLogs(cluster, tmp_path, None)
+    injected = []
     for second in range(3):
         injected.append(InjectedFault(crash("n1", second), second + 0.5))
         grow(cluster, LINE * 2)

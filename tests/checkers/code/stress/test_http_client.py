@@ -80,7 +80,8 @@ def test_a_refusal_after_a_lost_answer_is_no_failure(monkeypatch):
 
 
 def test_a_client_that_is_its_own_session_uses_no_number_twice():
-    asked, requests = [], {"read": HttpRequestTemplate("/{client}/{sequence}", missing=[410])}
+    asked = []
+    requests = {"read": HttpRequestTemplate("/{client}/{sequence}", missing=[410])}
     perform(ClientCall("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
     assert asked == ["/0/1", "/0/2"]
 

@@ -94,7 +94,8 @@ def test_a_line_that_is_no_message(quorate):
 
 
 def test_messages_are_lost_overtaken_and_cut_off():
-    router, arrived = MaelstromRouter(["n1", "n2"], 0, print), []
+    router = MaelstromRouter(["n1", "n2"], 0, print)
+    arrived = []
     router._deliver = lambda message: arrived.append(message["body"])
 
     async def send(fault):

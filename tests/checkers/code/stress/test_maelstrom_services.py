@@ -31,7 +31,8 @@ COUNTER = shlex.join([sys.executable, "-IS", str(Path(__file__).with_name("count
 
 class Asker:
     def __init__(self, service, seed):
-        self.service, self.now = service, 0.0
+        self.service = service
+        self.now = 0.0
         self.services = MaelstromServices(Random(seed), lambda: self.now)
 
     def __call__(self, node, kind, *values, key="x", **more):
@@ -42,7 +43,8 @@ class Asker:
 
 
 def history(service, seed):
-    ask, random = Asker(service, seed), Random(seed)
+    ask = Asker(service, seed)
+    random = Random(seed)
     for _ in range(14):
         node, key, f = (random.choice(x) for x in ("abc", "xy", ["read", "read", "write", "cas"]))
         values = [random.randrange(3) for _ in range({"read": 0, "write": 1, "cas": 2}[f])]
@@ -108,7 +110,8 @@ def test_a_counter_in_seq_kv_must_write_before_it_reads():
 
 def test_the_collector_does_not_end_the_reading_of_a_node():
     router = MaelstromRouter(["n0"], 0, complaints := Mock())
-    stdin, stdout = os.pipe(), os.pipe()
+    stdin = os.pipe()
+    stdout = os.pipe()
     greeted = threading.Event()
 
     async def greet():

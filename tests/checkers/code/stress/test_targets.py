@@ -112,15 +112,14 @@ def test_the_sockets_of_a_client(event):
 
 
 def test_a_node_reaches_the_others_through_proxies():
-    places, lists = (
-        [],
-        {
-            "peers": PerNodeTextTemplate("{node}={port.p}"),
-            "all": PerNodeTextTemplate("{index}", "all", ","),
-        },
-    )
+    places = []
+    lists = {
+        "peers": PerNodeTextTemplate("{node}={port.p}"),
+        "all": PerNodeTextTemplate("{index}", "all", ","),
+    }
     for group, index in (("n", 1), ("n", 2), ("n", 3), ("db", 2)):
-        name, values = f"{group}{index}", {**lists, "flaw": []}
+        name = f"{group}{index}"
+        values = {**lists, "flaw": []}
         where = name, group, index, Path(), {"p": index}, name, places
         places.append(NodeClusterView(*where, lambda a, b, _: f"{a}>{b}", values))
     words = ["{port.p}", "-p{peers}", "{all}", "-f{flaw}", "{db.p} {n1.p} {public.p}", '${x} {"a"}']

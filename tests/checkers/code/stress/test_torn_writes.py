@@ -20,7 +20,8 @@ def log(tmp_path):
 
 def test_an_append_is_cut_inside(log):
     for seed in range(3):
-        old, tear = log.read_bytes(), TornWrite(log.parent, "l*")
+        old = log.read_bytes()
+        tear = TornWrite(log.parent, "l*")
         log.write_bytes(old + b"abc")
         assert tear.apply(Random(seed))
         assert log.read_bytes() in (old + b"a", old + b"ab")
@@ -59,7 +60,8 @@ def test_a_header_is_never_left_without_the_data_that_was_synced_before_it(log, 
 
 @pytest.mark.parametrize("change", ["nothing", "another file", "replaced", "shortened"])
 def test_other_changes_are_left_alone(log, change):
-    tear, other = TornWrite(log.parent, "log"), log.with_name("snapshot")
+    tear = TornWrite(log.parent, "log")
+    other = log.with_name("snapshot")
     text = {"nothing": OLD, "shortened": OLD[:9]}.get(change, OLD + b"more")
     if change in ("another file", "replaced"):
         other.write_bytes(text)

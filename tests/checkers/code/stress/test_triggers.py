@@ -36,7 +36,8 @@ def add(path, *lines):
 
 
 def test_the_kinds_of_events(tmp_path):
-    log, follower = tmp_path / "a.log", EventLogFollower(tmp_path, "*.log")
+    log = tmp_path / "a.log"
+    follower = EventLogFollower(tmp_path, "*.log")
     add(log, {"event": "Vote", "state": {"term": 1, "role": "follower"}}, "text\n[1]\n{}\n")
     add(log, {"event": "Vote", "state": {"term": 1, "role": "leader"}}, '{"event": "a, b')
     follower.find_files()
@@ -55,11 +56,9 @@ class Rig:
     """The triggers of a cluster that is never started."""
 
     def __init__(self, cluster):
-        self.nodes, self.network, self.triggers = (
-            cluster.nodes,
-            cluster.network,
-            FaultTriggers(cluster),
-        )
+        self.nodes = cluster.nodes
+        self.network = cluster.network
+        self.triggers = FaultTriggers(cluster)
         self.run = cluster.network.run
         for node in NODES:
             self.log(node)
@@ -106,7 +105,8 @@ def test_no_link_is_held_while_nobody_injects(rig):
 
 
 def test_rare_events_get_as_many_faults_of_each_kind_as_common_ones(rig):
-    round_, struck = ["Common"] * 50 + ["Rare", "Also"], Counter()
+    round_ = ["Common"] * 50 + ["Rare", "Also"]
+    struck = Counter()
     rig.log("n1", *round_)
     for at, kind in enumerate(["crash", "pause", "pause"] * 6):
         rig.run(rig.triggers.arm(aimed(kind=kind, at=at)))

@@ -33,12 +33,15 @@ def test_a_write_is_lost_if_all_nodes_have_an_older_one(seen, lost):
 
 
 def test_registers_write_no_value_twice_and_use_few_keys():
-    workload, values, keys = RegisterWorkload(), [], set()
+    workload = RegisterWorkload()
+    values = []
+    keys = set()
     workload.has = frozenset({"cas"})
     clients = [workload.calls(number, Random(number)) for number in range(3)]
     for step in range(6000):
         call = next(clients[step % 3])
-        call.outcome, call.result = "ok", 1
+        call.outcome = "ok"
+        call.result = 1
         keys.add(call.key)
         values += call.arguments[1:][-1:]
     assert len(values) == len({*values}) > 2000
@@ -108,11 +111,13 @@ def test_a_broadcast_need_not_arrive_unless_it_was_acknowledged():
 
 @pytest.mark.usefixtures("guide")
 def test_the_workload_of_the_guide():
-    workload, lines = find_target("store.toml", None, "lock.py:Locking").workload(), []
+    workload = find_target("store.toml", None, "lock.py:Locking").workload()
+    lines = []
     calls = workload.calls(0, Random(0))
     for _ in range(4):
         call = next(calls)
-        call.outcome, call.result = "ok", True
+        call.outcome = "ok"
+        call.result = True
         lines += [{"process": 0, "type": kind, "f": call.f} for kind in ("invoke", "ok")]
     assert check_history(lines, workload.model)
 

@@ -6,7 +6,8 @@ import sys
 store = {}
 for number, line in enumerate(sys.stdin):
     body = (message := json.loads(line))["body"]
-    after, done = dict(store), []
+    after = dict(store)
+    done = []
     for f, key, value in body.get("txn", ()):
         if f != "r":
             after[key] = value if f == "w" else [*after.get(key, ()), value]

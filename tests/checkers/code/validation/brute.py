@@ -47,7 +47,8 @@ class Twin:
 
     def closure(self, states: Iterable[State]) -> set[State]:
         """These states and all that unlogged steps lead to."""
-        found, todo = set(states), list(states)
+        found = set(states)
+        todo = list(states)
         while todo:
             for step in evaluator(self.instance).successors(todo.pop()):
                 target = step.target
@@ -140,7 +141,8 @@ def walk(instance: Instance, random: Random, length: int) -> Iterator[tuple[Labe
 def random_log(twin: Twin, random: Random, length: int) -> list[Said]:
     """A partial log of a random run, perhaps with mistakes."""
     log = []
-    codec, variables = ValueCodec(twin.instance.universe), twin.instance.ir.variables
+    codec = ValueCodec(twin.instance.universe)
+    variables = twin.instance.ir.variables
     for label, state in walk(twin.instance, random, length):
         if label.action in twin.unlogged:
             continue

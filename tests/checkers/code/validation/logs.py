@@ -20,7 +20,8 @@ ORDERS = ("log", "log", "clock", "time", "node")
 
 def random_log(plain: Plain, log_map: LogMap, random: Random) -> tuple[list[Line], str]:
     """Lines, and what orders them."""
-    order, detail = random.choice(ORDERS), random.random()
+    order = random.choice(ORDERS)
+    detail = random.random()
     lines: list[Line] = []
     clocks: dict[str, dict[str, int]] = {}
     sent: dict[Value, dict[str, int]] = {}
@@ -43,7 +44,8 @@ def random_log(plain: Plain, log_map: LogMap, random: Random) -> tuple[list[Line
         if order == "clock":
             line["clock"] = dict(clock)
         if order == "time":
-            early, late = random.choice((0, 0, 15, 40)), random.choice((0, 0, 15, 40))
+            early = random.choice((0, 0, 15, 40))
+            late = random.choice((0, 0, 15, 40))
             line["time"] = [time * 10 - early, time * 10 + late] if early + late else time * 10
         lines.append(line)
         if random.random() < 0.1 and "node" in line:
@@ -122,9 +124,12 @@ def _told(
         group = "global"
         own = next((key for key in new if spelled(key) == node), None) if is_map(new) else None
         if own is not None and random.random() < 0.5:
-            group, old, new = "state", old[own], new[own]
+            group = "state"
+            old = old[own]
+            new = new[own]
         if isinstance(new, frozenset | FrozenBag) and random.random() < 0.6:
-            held, there = Counter(old), Counter(new)
+            held = Counter(old)
+            there = Counter(new)
             added = sorted(there - held, key=repr)
             some = random.sample(list(new), 1) if new and random.random() < 0.4 else added
             key = "adds" if random.random() < 0.6 else "includes"

@@ -61,7 +61,8 @@ class Plain:
         actions = (meant,) if isinstance(meant, str) else meant
         if not actions and self.shows(line, state, None, state):
             yield state
-        unseen, todo = {state}, [state]
+        unseen = {state}
+        todo = [state]
         while todo:
             before = todo.pop()
             for label, to in self.steps(before):
@@ -112,7 +113,8 @@ class Plain:
         key: str,
     ) -> bool:
         """True if a step adds such an element, even one that was already there."""
-        held, new = at(before[place], key), at(after[place], key)
+        held = at(before[place], key)
+        new = at(after[place], key)
         for one in (one for one in new if fits(told, one)):
             if isinstance(new, FrozenBag):
                 if new[one] >= held.get(one, 0) + copies:
@@ -141,7 +143,8 @@ def spelled(key: Value) -> str:
 
 def tells(line: Line, label: Label) -> bool:
     """True if a line matches a step with these parameters."""
-    given, told = dict(label.parameters), dict(line.get("parameters", {}))
+    given = dict(label.parameters)
+    told = dict(line.get("parameters", {}))
     if "message" in line:
         told["message"] = line["message"]
     if not all(fits(told[one], given[one]) for one in told):
@@ -156,7 +159,8 @@ def tells(line: Line, label: Label) -> bool:
 
 def is_before(lines: Sequence[Line], one: int, other: int, order: str) -> bool:
     """True if one line's event certainly happened before another's."""
-    first, second = lines[one], lines[other]
+    first = lines[one]
+    second = lines[other]
     if order == "log" or one == other or first["node"] == second["node"]:
         return one < other
     if order == "clock":
@@ -193,7 +197,8 @@ def fits(told: Any, value: Value) -> bool:
             copies = Counter(dict(value)).elements()
             return any(all(map(fits, some, taken)) for taken in permutations(copies, len(some)))
         case dict(), tuple():
-            size, last = told.get("length", len(value)), told.get("last")
+            size = told.get("length", len(value))
+            last = told.get("last")
             return size == len(value) and (
                 "last" not in told or (size > 0 and fits(last, value[-1]))
             )

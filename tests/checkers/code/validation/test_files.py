@@ -82,7 +82,8 @@ def test_a_rolling_log_is_read_in_order_and_only_whole(tmp_path):
 
 def test_only_the_last_part_of_a_log_in_progress_may_be_cut_short(tmp_path):
     (tmp_path / "appstatus_app.inprogress").touch()
-    whole, cut = zstandard.compress(TEXT), zstandard.compress(TEXT)[:18]
+    whole = zstandard.compress(TEXT)
+    cut = zstandard.compress(TEXT)[:18]
     (tmp_path / "events_1_app").write_bytes(whole)
     (tmp_path / "events_2_app").write_bytes(cut)
     assert read(tmp_path) == LINES

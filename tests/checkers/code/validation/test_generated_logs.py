@@ -20,10 +20,12 @@ NEAR = ValidationLimits(states=3, unlogged=2, window=100)
 def test_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
     met: Counter[Verdict] = Counter()
     for seed in range(60):
-        random, instance = Random(seed), Instance.from_ir(random_spec(seed))
+        random = Random(seed)
+        instance = Instance.from_ir(random_spec(seed))
         actions = [action.name for action in instance.ir.actions]
         unlogged = random.sample(actions, random.randrange(min(2, len(actions))))
-        twin, log_map = Twin(instance, frozenset(unlogged)), LogMap(unlogged=tuple(unlogged))
+        twin = Twin(instance, frozenset(unlogged))
+        log_map = LogMap(unlogged=tuple(unlogged))
         log = random_log(twin, random, 6) if initial(instance) else []
         if not log:
             continue
@@ -45,7 +47,8 @@ def test_orders_of_events_of_generated_specs(monkeypatch: pytest.MonkeyPatch) ->
     """Independence of events is derived from the spec."""
     met: Counter[Verdict] = Counter()
     for seed in (13, 29, 84, *range(100, 130)):
-        random, instance = Random(seed), Instance.from_ir(random_spec(seed))
+        random = Random(seed)
+        instance = Instance.from_ir(random_spec(seed))
         twin = Twin(instance, frozenset())
         log = scattered(random_log(twin, random, 6), random) if initial(instance) else []
         if not log:

@@ -55,7 +55,8 @@ def test_logs_are_judged_as_by_the_plain_validator(
 ) -> None:
     spec, parameters = NETWORKS[name]
     instance = instantiate(spec, {"nodes": 2, **parameters})
-    plain, met = Plain(instance), Counter[Verdict]()
+    plain = Plain(instance)
+    met = Counter[Verdict]()
     for seed in range(LOGS):
         random = Random(f"{name} {seed}")
         log_map = drawn(instance, random)

@@ -91,7 +91,8 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
 def test_a_flaw_is_found_where_it_first_shows(
     flaw: RaftFlaw, seed: int, action: str, difference: str
 ) -> None:
-    correct, flawed = log(seed), log(seed, flaw)
+    correct = log(seed)
+    flawed = log(seed, flaw)
     first = next(n for n, pair in enumerate(zip(correct, flawed, strict=True)) if len({*pair}) > 1)
     found = validated(flawed[: first + BEYOND])
     assert (found.verdict, found.passed) == (Verdict.INVALID, first)

@@ -41,7 +41,8 @@ def plain_state(state: State) -> State:
 
 def outcome(step: Transition) -> tuple[Label, object]:
     """A step with its target in plain form; of a trap, its kind."""
-    label, target = step.label, step.target
+    label = step.label
+    target = step.target
     named = tuple((name, persistent.plain(value)) for name, value in label.parameters)
     told = replace(label, parameters=named, choices=plain_state(label.choices))
     return told, target.kind if isinstance(target, Trap) else plain_state(target)
@@ -50,7 +51,8 @@ def outcome(step: Transition) -> tuple[Label, object]:
 def agree(ir: SpecIR) -> int:
     """Compare all steps out of some states; how many there were."""
     universe = Universe.of(ir)
-    evaluator, steps = IREvaluator(ir, universe), CompiledActions(ir, universe)
+    evaluator = IREvaluator(ir, universe)
+    steps = CompiledActions(ir, universe)
     count = 0
     for state, expected in reached(evaluator):
         here = tuple(map(persistent.shared, state))

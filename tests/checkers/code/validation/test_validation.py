@@ -82,8 +82,10 @@ def in_depth(instance: Instance, events: Sequence[LogEvent], log_map: LogMap) ->
 
 @pytest.mark.parametrize("name", sample(CASES, 3))
 def test_it_gets_as_far_as_the_twin(name: str) -> None:
-    instance, unlogged = built(name), CASES[name][2]
-    twin, log_map = Twin(instance, unlogged), LogMap(unlogged=tuple(unlogged))
+    instance = built(name)
+    unlogged = CASES[name][2]
+    twin = Twin(instance, unlogged)
+    log_map = LogMap(unlogged=tuple(unlogged))
     met: Counter[Verdict] = Counter()
     for seed in range(40):
         log = random_log(twin, Random(seed), 10)
@@ -116,7 +118,8 @@ NAMELESS: dict[str, tuple[type[Spec], dict[str, Any]]] = {
 def test_logs_that_name_few_nodes_are_judged_as_by_the_twin(name: str) -> None:
     """States that differ in names only stand for each other, as far as the log allows."""
     instance = instantiate(*NAMELESS[name])
-    twin, met = Twin(instance, frozenset()), Counter[Verdict]()
+    twin = Twin(instance, frozenset())
+    met = Counter[Verdict]()
     for seed in range(25):
         random = Random(seed)
         steps = walk(instance, random, 12)
@@ -137,8 +140,10 @@ def test_logs_that_name_few_nodes_are_judged_as_by_the_twin(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["all steps are logged", "expiry is not logged"])
 def test_clocks_allow_the_orders_that_the_twin_finds(name: str) -> None:
-    instance, unlogged = built(name), CASES[name][2]
-    twin, log_map = Twin(instance, unlogged), LogMap(unlogged=tuple(unlogged))
+    instance = built(name)
+    unlogged = CASES[name][2]
+    twin = Twin(instance, unlogged)
+    log_map = LogMap(unlogged=tuple(unlogged))
     met: Counter[bool] = Counter()
     for seed in range(60):
         log = scattered(random_log(twin, Random(seed), 8), Random(seed))

@@ -42,7 +42,8 @@ def narrow_layouts(small: int, dense: int) -> Iterator[None]:
 
 
 def _set_limits(small: int, dense: int) -> None:
-    layouts.SMALL, layouts.DENSE_ANYWAY = small, dense
+    layouts.SMALL = small
+    layouts.DENSE_ANYWAY = dense
     layouts.layout_of.cache_clear()
     layouts.enumerable.cache_clear()
 

@@ -71,7 +71,8 @@ def test_files_of_others_are_left_alone(tmp_path: Path) -> None:
 
 
 def test_what_was_left_unfinished_goes_after_a_while(tmp_path: Path) -> None:
-    young, old = tmp_path / ".new-a", tmp_path / ".new-b"
+    young = tmp_path / ".new-a"
+    old = tmp_path / ".new-b"
     young.write_text("")
     old.write_text("")
     os.utime(old, (time.time() - 2 * 3600,) * 2)

@@ -33,7 +33,8 @@ class Generated(Spec):
 
 def after(depth: int, seconds: float) -> SearchProgress:
     """A search that has found `depth` levels of the bell, with 10 bytes a state."""
-    found, levels = sum(BELL[:depth]), BELL[:depth]
+    found = sum(BELL[:depth])
+    levels = BELL[:depth]
     figures = SearchProgress(found, 0, depth, levels[-1], 0.0, 10 * found, seconds)
     return replace(figures, levels=levels, engine_bytes=10 * found)
 
@@ -98,7 +99,8 @@ def test_symmetry_is_not_advised_where_it_is_not_sound() -> None:
 def test_the_bytes_of_flat_states_count_only_as_long_as_they_stay_flat() -> None:
     now = after(14, 5.0)
     now = replace(now, engine_bytes=200 * now.distinct, memory_bytes=200 * now.distinct)
-    plain, flat = forecast(now), forecast(replace(now, flat_states=2 * now.distinct))
+    plain = forecast(now)
+    flat = forecast(replace(now, flat_states=2 * now.distinct))
     assert 2 * now.memory_bytes <= flat.memory_bytes.low < plain.memory_bytes.low
     assert flat.memory_bytes.high == 20 * flat.states.high
     assert forecast(replace(now, flat_states=now.distinct // 10)) == plain

@@ -70,7 +70,8 @@ class Bounded(Spec):
         return self.sum < 6
 
 
-CRASHES, SUM = "more crashes (most={})", "beyond sum + number < 6"
+CRASHES = "more crashes (most={})"
+SUM = "beyond sum + number < 6"
 
 
 @pytest.mark.parametrize("most", [0, 1, 2])

@@ -32,7 +32,8 @@ def answer(result: CheckResult, name: str) -> Answer:
 def differences(runs: Runs, result: CheckResult, judge: type[Judge] = Judge) -> Iterator[str]:
     for claim in runs.instance.ir.properties:
         if claim.name in result.properties:
-            ours, theirs = judge(runs, claim).answer(), answer(result, claim.name)
+            ours = judge(runs, claim).answer()
+            theirs = answer(result, claim.name)
             if ours is not theirs:
                 yield f"{claim.name}: twin {ours.value}, explorer {theirs.value}"
 

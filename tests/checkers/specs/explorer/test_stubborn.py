@@ -27,7 +27,8 @@ def once_each(variable, *bodies, **predicates):
     return instance_of(HEADER + text.replace("V", "self.v"))
 
 
-PUSH, POP = "require(len(V) < 3); V.append(2)", "require(V); self.r = V.pop(0)"
+PUSH = "require(len(V) < 3); V.append(2)"
+POP = "require(V); self.r = V.pop(0)"
 WIDE = "Annotated[set[Annotated[int, between(0, 20)]], at_most(3)] = {1}"
 
 
@@ -161,7 +162,8 @@ def test_a_spec_that_is_too_large_is_searched_in_full(monkeypatch):
 
 def test_the_analysis_counts_against_the_time_limit(monkeypatch):
     instance = once_each("int = 0", "V = 1", invariant="V < 2")
-    spend, operations = formulas.FormulaBuilder.spend, []
+    spend = formulas.FormulaBuilder.spend
+    operations = []
 
     def slowly(self, work):
         operations.append(work)

@@ -64,6 +64,7 @@ def test_no_loop_is_taken_for_symmetric_that_is_not(
             for order in permutations(nodes):
                 names = dict(zip(nodes, order, strict=True))
                 image = tuple(renamed(value, names) for value in state)
-                ours, theirs = outcomes(evaluator, state, names), outcomes(evaluator, image, same)
+                ours = outcomes(evaluator, state, names)
+                theirs = outcomes(evaluator, image, same)
                 assert None in (ours, theirs) or ours == theirs, (seed, state, names)
     assert min(seen[kind] for kind in ("refused", "open", "watched", "shown")) > 2, seen

@@ -19,7 +19,8 @@ def judged(quorate, text):
 
 @pytest.mark.parametrize("seed", range(by_depth(10, 300)))
 def test_every_set_of_failures(quorate, seed):
-    chance, parts = random.Random(seed), {}
+    chance = random.Random(seed)
+    parts = {}
     for name in "abcdefg":
         needs = chance.sample(list(parts), chance.randint(0, min(len(parts), 4)))
         parts[name] = (

@@ -13,7 +13,8 @@ from quorate.tests.checkers.specs.measure import twin
 from quorate.tests.checkers.specs.measure.conftest import QUORUM, RATES
 from quorate.tests.depth import by_depth, when_deep
 
-FAIL, REPAIR = Fraction(1, 30 * 86400), Fraction(1, 120)
+FAIL = Fraction(1, 30 * 86400)
+REPAIR = Fraction(1, 120)
 DOWN = FAIL / (FAIL + REPAIR)
 
 
@@ -71,7 +72,8 @@ def test_a_sweep_and_the_rates_that_matter(measure):
 def test_a_generated_spec_has_the_share_or_range_of_the_twin(measure, seed, scheduled, compiled):
     made = twin.Generated(seed, scheduled=scheduled)
     found = measure(made.spec(compiled=compiled), made.rates(), "--share=good").json
-    shares, ends = made.bad_shares(), found["intervals"]["unavailability"]
+    shares = made.bad_shares()
+    ends = found["intervals"]["unavailability"]
     assert (ends["low"], ends["high"]) == (close(min(shares), 1e-9), close(max(shares), 1e-9))
     assert (found["share"] is None) == (max(shares) > min(shares) * (1 + 1e-7))
     assert any("not compiled" in note for note in found["notes"]) != compiled
@@ -163,7 +165,8 @@ class Gossip(Spec):
 def test_choices_keep_their_weight_under_symmetry_in_loops_and_as_a_list_grows(measure, rounds):
     rates = '[rates]\ntell = "1 s"\nforget = "4 s"\n[choices]\ntell = "uniform"'
     found = measure(GOSSIP.format(rounds=rounds), rates, "--share=all_told").json
-    sets, chain = [frozenset(n for n in range(3) if bits >> n & 1) for bits in range(8)], Counter()
+    sets = [frozenset(n for n in range(3) if bits >> n & 1) for bits in range(8)]
+    chain = Counter()
     for told, node in itertools.product(sets, range(3)):
         chain[told, told - {node}] += Fraction(1, 4)
         for chosen in itertools.product({0, 1, 2} - {node}, repeat=rounds):

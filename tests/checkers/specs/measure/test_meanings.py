@@ -11,7 +11,8 @@ from quorate.support.errors import UsageError
 from quorate.tests.checkers.specs.measure.conftest import QUORUM, RATES
 from quorate.tests.depth import by_depth
 
-HOUR, DAY = 3600, 86400
+HOUR = 3600
+DAY = 86400
 UNCOMPILED = "turn: complex = 1j"
 EITHER = pytest.mark.parametrize("extra", by_depth([""], ["", UNCOMPILED]))
 

@@ -37,7 +37,9 @@ def test_each_state_of_a_stiff_chain_lies_in_its_narrow_interval(seed, dense, mo
 def product(parts):
     """Independent chains side by side, and the exact share of each state."""
     size = int(np.prod([count for _, count in parts]))
-    edges, stride, shares = [], 1, []
+    edges = []
+    stride = 1
+    shares = []
     for rates, count in parts:
         for (a, b), rate in rates.items():
             source = np.flatnonzero(np.arange(size) // stride % count == a)
@@ -82,7 +84,8 @@ def test_a_long_queue_neither_overflows_nor_underflows(up):
 @pytest.mark.parametrize("time", [1e-3, 50.0, 3e7])
 def test_the_probability_by_a_time(seed, time, monkeypatch):
     monkeypatch.setattr(passage, "_QUICK", 1e6)
-    rates, states = twin.stiff_rates(seed, 6), np.arange(6)
+    rates = twin.stiff_rates(seed, 6)
+    states = np.arange(6)
     runs = FirstPassageTime(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
     ((low, high),) = runs.by(time)
     assert low <= twin.left_by(rates, range(5), time)[0] <= high <= low * (1 + 1e-6)
@@ -91,7 +94,8 @@ def test_the_probability_by_a_time(seed, time, monkeypatch):
 @pytest.mark.parametrize("seed", range(by_depth(2, 30)))
 def test_a_percentile(seed, monkeypatch):
     monkeypatch.setattr(passage, "_QUICK", 1e6)
-    rates, states = twin.stiff_rates(seed, 6), np.arange(6)
+    rates = twin.stiff_rates(seed, 6)
+    states = np.arange(6)
     runs = FirstPassageTime(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
     low, high = runs.quantile(0.9, float(twin.mean_times(rates, range(5))[0]), 0.0)
     before, after = (twin.left_by(rates, range(5), one)[0] for one in (low, high))

@@ -111,7 +111,8 @@ class Generated:
         )
 
     def rates(self):
-        lines, choices = ["[rates]"], ["[choices]"] + ['instant = "uniform"'] * (not self.scheduled)
+        lines = ["[rates]"]
+        choices = ["[choices]"] + ['instant = "uniform"'] * (not self.scheduled)
         for number, step in enumerate(self.steps):
             text = "instant" if step.rate is None else f"{float(step.rate)} / s"
             lines.append(f's{number} = "{text}"')

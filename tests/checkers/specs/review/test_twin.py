@@ -88,7 +88,8 @@ def drawn(seed):
 def violated(ir, universe):
     """The claims that are false in a reachable state or step. Steps that trap are left out."""
     evaluator = IREvaluator(ir, universe)
-    states, found = list(evaluator.initial_states()), set()
+    states = list(evaluator.initial_states())
+    found = set()
     for state in states:
         after = [one.target for one in evaluator.successors(state)]
         after = [one for one in after if not isinstance(one, Trap)]
@@ -102,7 +103,8 @@ def violated(ir, universe):
 
 def by_operands(seed, folder):
     """The claims that are violated where the text has one operand in place of `max` or `min`."""
-    text, found = drawn(seed), set()
+    text = drawn(seed)
+    found = set()
     for number, call in enumerate(re.finditer(r"(?:max|min)\((.*), (.*)\)", text)):
         for side in (1, 2):
             path = folder / f"drawn_{number}_{side}.py"
@@ -138,7 +140,8 @@ def twins(request, tmp_path):
 def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins):
     subject, expected, by_other_mutants = twins
     (case,) = subject.cases
-    reviewer, effort = InstanceReviewer(subject, case), CheckBudget(10_000, Deadline())
+    reviewer = InstanceReviewer(subject, case)
+    effort = CheckBudget(10_000, Deadline())
     assert len(reviewer.baseline(effort).cheap) > len(expected) * 0.8
     for mutant, broken in expected.items():
         killed = reviewer.find_violations(mutant, case.claims, effort)
@@ -182,7 +185,8 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         subject = subject_of(find(str(tmp_path / "drawn.py")), set_=["nodes=2"])
         claims = ("rises", "moves", "returns", "deadlock")
         case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
-        instance, reviewer = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
+        instance = subject.build(case.parameters, ())
+        reviewer = InstanceReviewer(subject, case)
         reviewer.baseline(CheckBudget(10_000, Deadline()))
         seen = set()
         possible = [one for one in mutations(instance.ir) if one.made_in(instance.ir)]

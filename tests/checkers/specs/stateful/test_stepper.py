@@ -53,7 +53,9 @@ def compare(instance: Instance) -> int:
         with pytest.raises(CompiledCodeTrapped):
             assert stepper.initial
         return 0
-    waiting, seen, steps = list(stepper.initial), set[int](), 0
+    waiting = list(stepper.initial)
+    seen = set[int]()
+    steps = 0
     assert [stepper.unpack(one) for one in waiting] == wanted_starts
     while waiting and len(seen) < STATES:
         packed = waiting.pop(0)
@@ -88,7 +90,8 @@ def test_its_branches_are_those_that_the_evaluator_takes() -> None:
         instance = instantiate(spec, parameters)
         stepper = CompiledStepper(instance, replace(instance.ir, properties=(), refinements=()))
         watching = Watching(instance.ir, instance)
-        waiting, seen = list(stepper.initial), set[int]()
+        waiting = list(stepper.initial)
+        seen = set[int]()
         while waiting and len(seen) < STATES:
             packed = waiting.pop(0)
             if packed not in seen:

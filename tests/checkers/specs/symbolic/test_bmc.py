@@ -212,7 +212,8 @@ def test_a_query_can_be_interrupted(monkeypatch: pytest.MonkeyPatch) -> None:
     solver.add(hard())
     at_work = len(sys._current_frames())
     this = threading.get_ident()
-    timer, wait = threading.Timer(0.1, signal.pthread_kill, (this, signal.SIGINT)), solver._wait
+    timer = threading.Timer(0.1, signal.pthread_kill, (this, signal.SIGINT))
+    wait = solver._wait
     monkeypatch.setattr(solver, "_wait", lambda *args: (timer.start(), wait(*args)))
     with pytest.raises(KeyboardInterrupt):
         solver.ask("factors")

@@ -83,7 +83,8 @@ class Formulas:
         return solver
 
     def label(self, step: SmtTransition, model: z3.ModelRef) -> Label:
-        action, read = step.action, self.system.types.read
+        action = step.action
+        read = self.system.types.read
         given = tuple(
             (p.name, read(step.parameters[p.name], p.type, model)) for p in action.parameters
         )
@@ -93,7 +94,8 @@ class Formulas:
 
     def targets(self, state: State, step: SmtTransition) -> dict[State, Label]:
         """Every next state that the formula of an action allows, with one label each."""
-        solver, found = self.at(state), dict[State, Label]()
+        solver = self.at(state)
+        found = dict[State, Label]()
         arrives = self.system.is_state(step.target, self.after)
         solver.add(bits.term(bits.every((step.enabled, self.after.fits, arrives))))
         while solver.check() == z3.sat:
@@ -184,7 +186,8 @@ def assert_agreement(instance: Instance, count: int, limit: int) -> None:
 
 def assert_same_start(instance: Instance, semantics: Semantics | None = None) -> None:
     system = SmtTransitionSystem.of(instance)
-    start, state = system.start(), system.snapshot("state")
+    start = system.start()
+    state = system.snapshot("state")
     solver = z3.SolverFor("QF_FD")
     there = system.is_state(start.target, state)
     solver.add(bits.term(bits.every((start.enabled, state.fits, there))))
@@ -199,7 +202,9 @@ def assert_same_start(instance: Instance, semantics: Semantics | None = None) ->
 
 def walked(formulas: Formulas, python: Semantics, steps: int) -> list[State]:
     """The states of random runs under CPython, in each of which the IR has the same successors."""
-    chance, found, ir = random.Random(1), dict[State, None](), formulas.instance.evaluator()
+    chance = random.Random(1)
+    found = dict[State, None]()
+    ir = formulas.instance.evaluator()
     formulas.compiled |= {one: one for one in ir.initial_states()}
     options = starts = list(python.initial_states())
     for _ in range(steps):
@@ -228,9 +233,11 @@ def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None
     model = from_manifest(manifests()[name])
     settings = resolve_settings(model, instance=model.instances[0].name)
     given = model, settings.parameters, settings.flaws
-    instance, python = build(*given), under_python(*given)
+    instance = build(*given)
+    python = under_python(*given)
     assert not python.compiled
-    semantics, formulas = python.evaluator(), Formulas(instance)
+    semantics = python.evaluator()
+    formulas = Formulas(instance)
     assert_same_start(instance, semantics)
     states = walked(formulas, semantics, by_depth(12, 40))
     for state in states[:: -by_depth(6, 1)]:

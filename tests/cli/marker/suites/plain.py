@@ -80,7 +80,8 @@ async def test_again_failed(stock):
             stock["left"] -= 1
 
     await asyncio.gather(buy(0), buy(0.1))
-    left, stock["left"] = stock["left"], 0
+    left = stock["left"]
+    stock["left"] = 0
     assert left == 0
 
 

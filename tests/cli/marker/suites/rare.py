@@ -39,7 +39,8 @@ async def test_hang_failed():
 
 
 def test_threads_failed():
-    left, lock = [1], threading.Lock()
+    left = [1]
+    lock = threading.Lock()
 
     def buy():
         with lock:

@@ -124,12 +124,14 @@ def _draft(g, state, number):  # type: ignore[no-untyped-def]
     expand(g, state)
     found = in_ring(g, peek(g, f.RING_HEAD))
     count = busy = cut = 0
-    latest, form = -1, f.NOWHERE
+    latest = -1
+    form = f.NOWHERE
     entry, end, size = entries(g)
     while entry < end:
         place = peek(entry, f.ENTRY_PLACE)
         if place > latest:
-            latest, form = place, _form(g, state, place)
+            latest = place
+            form = _form(g, state, place)
         role = role_of(g, entry)
         edge = f.NOWHERE
         if place < 0 or form != f.NOWHERE:

@@ -97,7 +97,8 @@ def beyond(g, start, end):  # type: ignore[no-untyped-def]
     A successor that cannot be judged counts for all cases.
     """
     size = 8 * peek(g, f.WORDS)
-    raw, trap = peek(g, f.RAW), g + 8 * f.TRAP
+    raw = peek(g, f.RAW)
+    trap = g + 8 * f.TRAP
     limit = peek(g, f.RAW_LIMIT) + LEAVE_OUT
     state = state_of(g, start)
     cases = 0

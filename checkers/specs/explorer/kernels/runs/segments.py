@@ -108,7 +108,8 @@ def seek(keys, start, end, key):  # type: ignore[no-untyped-def]
 @njit
 def prepare(keys, count, marks):  # type: ignore[no-untyped-def]
     """Remove repeats from sorted keys, and make them ready for `mark`. Returns how many remain."""
-    kept, before = 0, ~uint64(0)  # no key is that great
+    kept = 0
+    before = ~uint64(0)  # no key is that great
     for k in range(count):
         key = load(keys, k)
         store(keys, kept, key)

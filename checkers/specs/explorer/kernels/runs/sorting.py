@@ -51,7 +51,8 @@ def sort(keys, count, spare, places):  # type: ignore[no-untyped-def]
     while varying != 0:
         shift = lowest(varying)
         varying &= ~(_MASK << shift)
-        following, later = lowest(varying) if varying != 0 else 0, places + (8 << DIGIT)
+        following = lowest(varying) if varying != 0 else 0
+        later = places + (8 << DIGIT)
         total = 0
         for digit in range(_MASK + 1):
             size = peek(places, digit)
@@ -76,7 +77,8 @@ def spread(keys, count, bounds, parts, places, target):  # type: ignore[no-untyp
     """
     for k in range(count):
         key = load(keys, k)
-        part, size = 0, parts
+        part = 0
+        size = parts
         while size > 1:
             half = size >> 1
             part += half * int64(load(bounds, part + half) <= key)
@@ -107,11 +109,13 @@ def join(left, right, count, table, joined):  # type: ignore[no-untyped-def]
 
     `joined` gets the number of each pair. `table` has `2 * count` halves.
     """
-    slots, distinct = 2 * count, 0
+    slots = 2 * count
+    distinct = 0
     for k in range(count):
         store(table, k, uint64(0))
     for k in range(count):
-        a, b = load_half(left, k), load_half(right, k)
+        a = load_half(left, k)
+        b = load_half(right, k)
         slot = high_product(hash_pair(unsigned(a << 32 | b)), slots)
         other = load_half(table, slot) - 1
         while other >= 0 and (load_half(left, other) != a or load_half(right, other) != b):

@@ -11,7 +11,8 @@ SESSION_LEVELS = "strong-session-snapshot-isolation", "strong-session-serializab
 
 def satisfied(events, *, lists, levels=LEVELS):
     """The names of the levels that some order of commits explains."""
-    every, waiting = [], {}
+    every = []
+    waiting = {}
     for at, event in enumerate(events):
         if event["type"] == "invoke":
             waiting[event["process"]] = one = {"call": at, "type": "info", "steps": event["value"]}

@@ -13,8 +13,11 @@ class Database:
     """Keeps every version. A transaction takes one step at a time, among those of the others."""
 
     def __init__(self, random: Random, kind: str, *, lists: bool) -> None:
-        self.random, self.kind, self.lists = random, kind, lists
-        self.versions, self.clock = dict[int, list[tuple[int, Any]]](), 0
+        self.random = random
+        self.kind = kind
+        self.lists = lists
+        self.versions = dict[int, list[tuple[int, Any]]]()
+        self.clock = 0
 
     def value(self, key: int, moment: int) -> Any:
         for written, value in reversed(self.versions.get(key, ())):
@@ -28,16 +31,19 @@ class Database:
 
     def run(self, steps: list[Any]) -> Generator[None, None, list[Any] | None]:
         """Yields between the steps. Returns the answer, or None if the transaction aborts."""
-        is_atomic, start = self.kind.endswith("serializable"), self.clock
+        is_atomic = self.kind.endswith("serializable")
+        start = self.clock
         if self.kind == "serializable" and all(f == "r" for f, _, _ in steps):
             start -= self.random.randrange(4)
-        own, answer = dict[int, list[int]](), []
+        own = dict[int, list[int]]()
+        answer = []
         for f, key, value in steps:
             if not is_atomic:
                 yield
             if f == "r":
                 is_latest = self.kind in ("dirty", "read-committed")
-                found, mine = self.value(key, self.clock if is_latest else start), own.get(key)
+                found = self.value(key, self.clock if is_latest else start)
+                mine = own.get(key)
                 answer.append(
                     [f, key, found if not mine else found + mine if self.lists else mine[-1]]
                 )
@@ -71,8 +77,10 @@ def history(
     lost: float = 0.0,
 ) -> Iterator[Event]:
     """Yield the events of `size` transactions. A key is replaced after 32 writes."""
-    database, names = Database(random, kind, lists=lists), count(keys)
-    active, written = list(range(keys)), dict[int, int]()
+    database = Database(random, kind, lists=lists)
+    names = count(keys)
+    active = list(range(keys))
+    written = dict[int, int]()
 
     def step() -> list[Any]:
         at = random.randrange(keys)
@@ -130,7 +138,9 @@ def disturbed(random: Random, events: list[Event]) -> list[Event]:
 
 def tangled(random: Random, size: int, keys: int) -> list[Event]:
     """Overlapping transactions on registers, which read recent writes of a hidden order."""
-    calls, answers, written = [], [], {key: list[int]() for key in range(keys)}
+    calls = []
+    answers = []
+    written = {key: list[int]() for key in range(keys)}
     for process in range(size):
         chosen = random.sample(range(keys), min(keys, random.randint(2, 4)))
         reads = chosen[: random.randint(0, 2)]

@@ -16,7 +16,8 @@ F = {"a": "append", "w": "w", "r": "r"}
 
 def history(text, *, in_turn=False):
     """Transactions such as `ax1 ry[1,2] fail | wz3`. They all overlap, unless they come in turn."""
-    calls, answers = [], []
+    calls = []
+    answers = []
     for process, one in enumerate(text.split("|")):
         words = one.split()
         outcome = words.pop() if words[-1] in ("fail", "info") else "ok"

@@ -88,10 +88,8 @@ def test_small_histories_satisfy_the_levels_that_brute_force_finds(lists):
     strongest = Counter()
     for seed in range(by_depth(400, 15_000)):
         events = small(seed, lists)
-        found, right = (
-            check_history(events, isolation=STRICT),
-            brute_force.satisfied(events, lists=lists),
-        )
+        found = check_history(events, isolation=STRICT)
+        right = brute_force.satisfied(events, lists=lists)
         assert (found.satisfied, [*right, *found.violated]) == (right, [*brute_force.LEVELS]), seed
         strongest[len(right)] += 1
         for anomaly in found.anomalies:
@@ -104,7 +102,8 @@ def has_times(events, *, snapshots):
     every = [one["value"] for one in events if one["type"] == "ok"]
     commit = z3.IntVector("commit", len(every))
     start = z3.IntVector("start", len(every)) if snapshots else commit
-    solver, writers = z3.SolverFor("QF_IDL"), defaultdict(dict)
+    solver = z3.SolverFor("QF_IDL")
+    writers = defaultdict(dict)
     for at, steps in enumerate(every):
         solver.add(start[at] <= commit[at])
         for _, key, value in (step for step in steps if step[0] == "w"):
@@ -155,7 +154,8 @@ def test_no_verdict_rests_on_the_search_for_short_cycles(monkeypatch):
     monkeypatch.setattr(inference, "_MOST_PAIRS", 0)
     monkeypatch.setattr(inference, "_PAIRS_EACH", 0)
     for seed in range(by_depth(200, 3000)):
-        events, lists = small(seed, seed % 2), seed % 2
+        events = small(seed, seed % 2)
+        lists = seed % 2
         right = brute_force.satisfied(events, lists=lists)
         assert check_history(events, isolation=STRICT).satisfied == right, seed
 

@@ -43,7 +43,8 @@ def test_classes_of_two_phase_commit(rms: int, classes: int, workers: int, wide:
 
 def test_a_run_of_representatives_becomes_a_real_one() -> None:
     spec = instance(3)
-    plain, reduced = explore(spec), explore(spec, symmetry=True)
+    plain = explore(spec)
+    reduced = explore(spec, symmetry=True)
     (violation,) = reduced.violations
     assert violation.property == "nobody_commits"
     assert violation.trace is not None
@@ -90,7 +91,8 @@ def test_nodes_that_an_action_tells_apart_are_not_renamed() -> None:
     # What a loop leaves behind depends on the order of the nodes, which interchangeable ones lack.
     more = f"(action elect internal () {LAST})"
     lopsided = Instance.from_ir(parse_ir(LOPSIDED.replace("{more}", more)))
-    reduced, plain = explore(lopsided, symmetry=True), explore(lopsided)
+    reduced = explore(lopsided, symmetry=True)
+    plain = explore(lopsided)
     assert reduced.distinct_states == plain.distinct_states
     assert "order of the nodes" in reduced.unreduced[0]
 

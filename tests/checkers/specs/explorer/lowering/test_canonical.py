@@ -23,7 +23,8 @@ from quorate.tests.checkers.specs.explorer.agreement import renamed
 from quorate.tests.checkers.specs.explorer.native_calls import Words
 from quorate.tests.depth import by_depth
 
-A, B = "(node a)", "(node b)"
+A = "(node a)"
+B = "(node b)"
 DECLARED = f"""
   (record Ask (sender {A}) (to {A}) (term (int 0 2)))
   (record Tell (about (option {B})) (term (int 0 2)))
@@ -60,7 +61,8 @@ class Symmetry:
         self.universe = Universe.of(spec)
         self.kind = spec.variables[0].type.inner.fields[0][1]
         variables = [replace(spec.variables[0], type=self.kind)]
-        layout, module = StateLayout.of(variables), LlvmModule()
+        layout = StateLayout.of(variables)
+        module = LlvmModule()
         self.codec = StateCodec(variables, layout, self.universe)
         SymmetryEmitter(layout, module, spec.sorts).write_all()
         self.code = linked(object_code(module.text(), QUICK), module.exported(), "symmetry")
@@ -97,21 +99,25 @@ def drawn(kind: types.Type, universe: Universe, chance: Random) -> Value:
         case types.SeqType(element, capacity):
             return tuple(some(element, capacity))
         case types.MapType(key, value):
-            usual, keys = drawn(value, universe, chance), values_of(key, universe)
+            usual = drawn(value, universe, chance)
+            keys = values_of(key, universe)
             return FrozenMap(
                 (one, drawn(value, universe, chance) if chance.random() < 0.3 else usual)
                 for one in keys
             )
     values = values_of(kind, universe)
-    least, second = next(values), next(values)
+    least = next(values)
+    second = next(values)
     return second if chance.random() < 0.3 else least
 
 
 @pytest.mark.parametrize("shape", SHAPES)
 def test_all_renamings_have_one_of_them_as_their_form(shape: str) -> None:
-    symmetry, chance = Symmetry(SHAPES[shape], 5), Random(shape)
+    symmetry = Symmetry(SHAPES[shape], 5)
+    chance = Random(shape)
     orders = [(*a, *b) for a in permutations(range(5)) for b in permutations(range(2))]
-    a, b = symmetry.universe.nodes["a"], symmetry.universe.nodes["b"]
+    a = symmetry.universe.nodes["a"]
+    b = symmetry.universe.nodes["b"]
     for _ in range(by_depth(8, 200)):
         value = drawn(symmetry.kind, symmetry.universe, chance)
         state = symmetry.codec.pack((value,))

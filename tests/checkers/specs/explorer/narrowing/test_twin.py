@@ -56,7 +56,8 @@ def exact(kind, _, span):
 
 def widenings(search, monkeypatch):
     """Compare a search with its narrow twin. Returns how often that has widened."""
-    declared, made = answers(search()), []
+    declared = answers(search())
+    made = []
     with monkeypatch.context() as patch:
         patch.setattr(widths, "_UNSEEN", (0, 0))
         patch.setattr(widths, "_roomy", exact)
@@ -193,7 +194,8 @@ class Roles(Spec):
     @start
     def begin(self, one: Node, other: Node) -> None:
         require(one != other)
-        self.role[one], self.role[other] = 1, 2
+        self.role[one] = 1
+        self.role[other] = 2
 
     @action
     def play(self, node: Node) -> None:

@@ -44,10 +44,8 @@ SHORTEST = [("lap", 1), ("rest", 8), ("wait", 1), ("wait", 1), ("wait", 4)]
 def ends_of_runs(**options):
     """Check that the evaluator has each step of each run."""
     instance = instantiate(Relay, {"nodes": 3})
-    runs, evaluator = (
-        explore(instance, shortest_runs=600, **options).shortest_runs,
-        instance.evaluator(),
-    )
+    runs = explore(instance, shortest_runs=600, **options).shortest_runs
+    evaluator = instance.evaluator()
     for states, actions in runs:
         assert states[0] in evaluator.initial_states()
         for state, name, after in zip(states, actions, [*states[1:], None], strict=True):

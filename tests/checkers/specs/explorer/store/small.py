@@ -32,7 +32,8 @@ instance = functools.cache(test_search.instance)  # traces of two equal instance
 
 def squeeze(monkeypatch, *, most=64, disk=True):
     """Pack, reshape, flush, merge and spill after a few states. The table holds `most` keys."""
-    begin, spill = table.VisitedTable.__init__, runs.SortedKeyRuns.spill
+    begin = table.VisitedTable.__init__
+    spill = runs.SortedKeyRuns.spill
     monkeypatch.setattr(
         table.VisitedTable, "__init__", lambda self, pool, _: begin(self, pool, most)
     )
@@ -102,7 +103,8 @@ def plain_result(name):
 
 def move_store(monkeypatch, depth, new_store):
     """Let another store adopt the closed levels of each search, once these are so many."""
-    advance, moved = search.BreadthFirstSearch._advance, []
+    advance = search.BreadthFirstSearch._advance
+    moved = []
 
     def moving(self):
         old = self.space

@@ -81,8 +81,11 @@ def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
 
 def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
     """A copy of the folder at a call of the system is what `kill -9` would leave there."""
-    plain, folder, copies = plain_result("zab/two-servers"), tmp_path / "live", []
-    calls, every = itertools.count(), by_depth(13, 1)
+    plain = plain_result("zab/two-servers")
+    folder = tmp_path / "live"
+    copies = []
+    calls = itertools.count()
+    every = by_depth(13, 1)
 
     def copying(call):
         def run(descriptor, *given):
@@ -109,7 +112,9 @@ def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
 
 
 def test_a_full_disk_leaves_the_last_checkpoint(monkeypatch, tmp_path, caplog):
-    plain, left, write = explore(instance(4)), iter(range(5)), os.pwrite
+    plain = explore(instance(4))
+    left = iter(range(5))
+    write = os.pwrite
 
     def filling(descriptor, data, offset):
         if next(left, None) is None:
@@ -207,7 +212,8 @@ def test_the_kept_checkpoints_of_version_1_are_resumed(name, tmp_path, monkeypat
         for file in ("checkpoint.json", "states"):
             (tmp_path / file).write_bytes(kept.extractfile(f"{name}/{file}").read())
     monkeypatch.delattr(search.BreadthFirstSearch, "_start")
-    subject, symmetry = instance(5, wide=name == "wide"), name == "symmetric"
+    subject = instance(5, wide=name == "wide")
+    symmetry = name == "symmetric"
     result = explore(subject, properties=["consistent"], symmetry=symmetry, resume=tmp_path)
     assert result.verdict is Verdict.HOLDS
     assert counts(result) == ((314, 2048, 17) if symmetry else (8832, 58146, 17))

@@ -59,9 +59,12 @@ def test_a_path_leads_past_states_that_a_limit_left_unexpanded():
 @pytest.mark.parametrize("during", ["reshape", "records"])
 def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp_path):
     """Both a new shape and a save are given up then."""
-    plain, failed, calls = checker("zab/two-servers")(), [], itertools.count()
+    plain = checker("zab/two-servers")()
+    failed = []
+    calls = itertools.count()
     squeeze(monkeypatch, most=400 if during == "records" else 64)
-    begin, advance = getattr(levels.FinishedBfsLevels, during), local.LocalStateStore.advance
+    begin = getattr(levels.FinishedBfsLevels, during)
+    advance = local.LocalStateStore.advance
 
     def no_memory(*_):
         failed.append(during)
@@ -89,7 +92,9 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
 def test_a_closed_level_is_not_sorted_again_when_memory_runs_out_after_it(monkeypatch):
     """Its keys are still in the table then, and sorting them takes more memory."""
     squeeze(monkeypatch)
-    capacity, sort, events = budget.StoreMemoryBudget.next_capacity, sorting.KeySorter.sort, []
+    capacity = budget.StoreMemoryBudget.next_capacity
+    sort = sorting.KeySorter.sort
+    events = []
 
     def next_capacity(self, keys):
         if self._table.count():

@@ -37,7 +37,9 @@ class Hosts:
     lost = ()
 
     def __init__(self, _, size):
-        self.size, self.hosts, self.calls = size, [None] * size, itertools.count()
+        self.size = size
+        self.hosts = [None] * size
+        self.calls = itertools.count()
 
     def seats(self):
         self.hosts = [host or shard.ShardHost() for host in self.hosts]

@@ -19,7 +19,8 @@ def drawn(chance):
     """Clusters of keys, with gaps of any number of bytes, and both ends of the range."""
     keys = [0, 2**64 - 2][: chance.randrange(3)]
     for _ in range(chance.randrange(12)):
-        base, width = chance.getrandbits(chance.choice([8, 30, 63])), chance.randrange(1, 64)
+        base = chance.getrandbits(chance.choice([8, 30, 63]))
+        width = chance.randrange(1, 64)
         keys += [base + chance.getrandbits(width) for _ in range(chance.choice([1, 8, 63, 300]))]
     return [min(key, 2**64 - 2) for key in keys]
 
@@ -27,10 +28,12 @@ def drawn(chance):
 @pytest.mark.parametrize("seed", range(by_depth(60, 3000)))
 def test_sorting_packing_and_subtracting(seed, monkeypatch, tmp_path):
     monkeypatch.setattr(sorting, "_ALONE", 1)
-    chance, pool = random.Random(seed), SearchThreadPool(SpecEntryPoints(1, 1, 1, 0, 0), 3)
+    chance = random.Random(seed)
+    pool = SearchThreadPool(SpecEntryPoints(1, 1, 1, 0, 0), 3)
     for _ in range(seed % 3):
         pool.add_workers()
-    sorter, old = sorting.KeySorter(pool, chance.choice([1, 64, 65, 1000])), drawn(chance)
+    sorter = sorting.KeySorter(pool, chance.choice([1, 64, 65, 1000]))
+    old = drawn(chance)
     new = drawn(chance) + chance.sample(old, chance.randrange(len(old) + 1))
     arrays = [(ctypes.c_uint64 * len(keys))(*keys) for keys in (old, new)]
     old_keys, new_keys = ([KeyArray(ctypes.addressof(one), len(one))] for one in arrays)

@@ -73,7 +73,8 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     expected = reference_search(subject.evaluator(), []).states
     squeeze(monkeypatch)
     monkeypatch.setattr(flat, "WIDEST", 0)
-    shapes, reshape = [], levels.FinishedBfsLevels.reshape
+    shapes = []
+    reshape = levels.FinishedBfsLevels.reshape
     monkeypatch.setattr(
         levels.FinishedBfsLevels, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
     )
@@ -169,7 +170,8 @@ def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
 
 def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
     squeeze(monkeypatch)
-    left, write = iter(range(12)), os.pwrite
+    left = iter(range(12))
+    write = os.pwrite
 
     def filling(*given):
         if next(left, None) is None:
@@ -188,7 +190,8 @@ def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     plain = plain_result("zab/two-servers")
     squeeze(monkeypatch)
     monkeypatch.setattr(flat, "WIDEST", 0)
-    recode, calls = levels.FinishedBfsLevels._recode, []
+    recode = levels.FinishedBfsLevels._recode
+    calls = []
 
     def failing(*given):
         recode(*given)
@@ -210,7 +213,9 @@ def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
 
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch, tmp_path):
-    subject, unpack, depths = instantiate(Grid), levels.FinishedBfsLevels.unpack, []
+    subject = instantiate(Grid)
+    unpack = levels.FinishedBfsLevels.unpack
+    depths = []
     plain = explore(subject)
     explore(subject, checkpoint=tmp_path, max_depth=60)
     monkeypatch.setattr(reorganizing, "DEEP", 64)
@@ -255,7 +260,8 @@ def test_a_store_goes_on_from_adopted_levels(wide, small, monkeypatch, tmp_path)
 
 def compressions(monkeypatch):
     """The states of closed levels, and of the batch, each time that flat states move to a tree."""
-    compress, seen = levels.FinishedBfsLevels.compress, []
+    compress = levels.FinishedBfsLevels.compress
+    seen = []
 
     def noting(self):
         seen.append((self.total, sum(worker[FILL] for worker in self._pool.workers)))
@@ -266,7 +272,8 @@ def compressions(monkeypatch):
 
 
 def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch):
-    seen, subject = compressions(monkeypatch), instance(6, wide=True)
+    seen = compressions(monkeypatch)
+    subject = instance(6, wide=True)
     assert explore(subject, properties=[], max_memory=1 << 27).distinct_states == two_phase(6)
     assert not seen
     assert explore(subject, properties=[], max_memory=1 << 24).distinct_states == two_phase(6)
@@ -278,7 +285,8 @@ def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch)
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("most", [1, 40, 150])
 def test_flat_states_move_to_a_tree_within_a_level(most, workers, monkeypatch):
-    plain, seen = plain_result("zab/two-servers"), compressions(monkeypatch)
+    plain = plain_result("zab/two-servers")
+    seen = compressions(monkeypatch)
     monkeypatch.setattr(local, "flat_capacity", lambda *_: most)
     assert facts(checker("zab/two-servers")(workers=workers)) == facts(plain)
     [(closed, waiting)] = seen
@@ -325,7 +333,9 @@ def test_a_batch_of_flat_states_outlasts_more_room_for_successors():
 
 @pytest.mark.parametrize("wide", [False, True])
 def test_a_search_that_goes_on_past_a_limit_of_states_has_lost_none(wide, monkeypatch):
-    subject, run, stops = instance(5, wide=wide), search.BreadthFirstSearch.run, [30, 3000, 6000]
+    subject = instance(5, wide=wide)
+    run = search.BreadthFirstSearch.run
+    stops = [30, 3000, 6000]
     plain = explore(subject, properties=[])
 
     def stopping(self):
@@ -344,7 +354,8 @@ def test_a_search_that_goes_on_past_a_limit_of_states_has_lost_none(wide, monkey
 
 @pytest.mark.parametrize("saves", [False, True])
 def test_a_search_that_was_broad_while_flat_is_packed_afterwards(saves, monkeypatch, tmp_path):
-    pack, depths = levels.FinishedBfsLevels.pack, []
+    pack = levels.FinishedBfsLevels.pack
+    depths = []
     monkeypatch.setattr(
         levels.FinishedBfsLevels, "pack", lambda s, n: depths.append(len(s.sizes)) or pack(s, n)
     )

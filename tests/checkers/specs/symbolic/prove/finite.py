@@ -73,7 +73,8 @@ class Finite:
 
     def structure(self) -> list[z3.BoolRef]:
         """The axioms that fix the sorts to those of this instance."""
-        logic, facts = self.theory.logic, []
+        logic = self.theory.logic
+        facts = []
         for sort in self.instance.ir.sorts:
             nodes = [self.node(sort.name, i) for i in range(sort.size)]
             facts += self._closed(logic.sort(sort.name), nodes)
@@ -121,7 +122,8 @@ class Finite:
 
     def known(self, value: Value, kind: Any) -> Meaning:
         """A frozen value as what expressions of the theory stand for."""
-        logic, meanings = self.theory.logic, self.theory.meanings
+        logic = self.theory.logic
+        meanings = self.theory.meanings
         match kind:
             case BoolType():
                 return bool(value)

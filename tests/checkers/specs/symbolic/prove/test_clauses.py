@@ -8,7 +8,8 @@ import z3
 from quorate.checkers.specs.symbolic.prove.clauses import MOST, clauses
 from quorate.checkers.specs.symbolic.prove.fragment import obstacle
 
-NODE, BALLOT = z3.DeclareSort("node"), z3.DeclareSort("ballot")
+NODE = z3.DeclareSort("node")
+BALLOT = z3.DeclareSort("ballot")
 COLOUR, _ = z3.EnumSort("colour", ["red", "blue"])
 X, Y = z3.Consts("x y", NODE)
 B = z3.Const("b", BALLOT)

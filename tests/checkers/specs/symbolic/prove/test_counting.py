@@ -62,7 +62,8 @@ def test_a_comparison_is_true_where_python_says(size: int) -> None:
     )
     with loaded(COUNTED + "".join(methods)):
         finite = Finite("generated_spec:Generated", {"nodes": size})
-    semantics, said = finite.instance.evaluator(), {}
+    semantics = finite.instance.evaluator()
+    said = {}
     for claim, item in zip(claims, finite.theory.lifted.ir.properties, strict=True):
         try:
             said[claim] = finite.theory.holds(item.predicate, finite.world)

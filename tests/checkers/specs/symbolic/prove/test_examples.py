@@ -111,7 +111,8 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
 
 
 def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    put, rounds = ProofQueryRunner._put, []
+    put = ProofQueryRunner._put
+    rounds = []
 
     def slowly(self: ProofQueryRunner, purpose: str, form: Form, number: int) -> SolverAnswer:
         rounds.append(number)
@@ -124,7 +125,9 @@ def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.Monkey
 
 
 def test_whether_z3_can_decide_it_is_said_first(monkeypatch: pytest.MonkeyPatch) -> None:
-    put, said, asked = ProofQueryRunner._put, [], []
+    put = ProofQueryRunner._put
+    said = []
+    asked = []
 
     def noted(self: ProofQueryRunner, purpose: str, form: Form, number: int) -> SolverAnswer:
         asked.append(purpose)

@@ -50,7 +50,8 @@ def spec_of(seed: int, folder: Path, monkeypatch: pytest.MonkeyPatch) -> type[Sp
 
 def kept(found: SizeGenericSpec) -> list[str]:
     """The invariants that are proved together: those that some step breaks are left out."""
-    theory, asked = LogicTransitionSystem(found), ProofQueryRunner(Deadline())
+    theory = LogicTransitionSystem(found)
+    asked = ProofQueryRunner(Deadline())
 
     def fails(claim: Any) -> bool:
         return asked.ask(ProofQuery(claim, "it"), range(1)) is not SolverAnswer.UNSAT

@@ -152,7 +152,8 @@ def without(body: tuple[Stmt, ...], left: Iterator[bool]) -> tuple[Stmt, ...]:
         if isinstance(stmt, Require) and next(left):
             continue
         if isinstance(stmt, If):
-            then, orelse = without(stmt.then, left), without(stmt.orelse, left)
+            then = without(stmt.then, left)
+            orelse = without(stmt.orelse, left)
             stmt = dataclasses.replace(stmt, then=then, orelse=orelse)
         found.append(stmt)
     return tuple(found)

@@ -77,7 +77,8 @@ class Generated(Spec):
     def never(self) -> bool:
         return self.open and not self.open
 """
-FULL, MINE = "self.inside == self.nodes", "who in self.inside"
+FULL = "self.inside == self.nodes"
+MINE = "who in self.inside"
 CALM = 'once="is_open", faults_stop=True'
 BY_SETS = 'ranking="outside", faults_stop=True'
 TRYING = 'assuming="all_try"'
@@ -119,7 +120,8 @@ def in_any_size(engine: Callable[..., Any], source: str, **options: Any) -> Any:
 def unproved(source: str) -> dict[str, set[str]]:
     """The conditions that fail for each claim, without the explorer's opinion."""
     found = in_any_size(generalize_sizes, source)
-    claims, ask = ProofGoals(LogicTransitionSystem(found), ()), ProofQueryRunner(Deadline()).ask
+    claims = ProofGoals(LogicTransitionSystem(found), ())
+    ask = ProofQueryRunner(Deadline()).ask
     return {
         p.name: {
             o.conjunct for o in RankingProof(claims, p, ask).obligations() if o.answer != "proved"
@@ -264,11 +266,14 @@ def generated(seed: int) -> str:
 
 
 def test_the_twin_refutes_nothing_that_a_random_ranking_proves() -> None:
-    proofs, refutations, count = 0, 0, by_depth(2, 30)
+    proofs = 0
+    refutations = 0
+    count = by_depth(2, 30)
     for source in map(generated, range(count)):
         sound = {name for name, failed in unproved(source).items() if not failed}
         answers = [Runs(instance_of(source, nodes=nodes)).answers() for nodes in (1, 2, 3)]
         wrong = {name for one in answers for name in one if one[name] is Answer.VIOLATED}
         assert not sound & wrong, source
-        proofs, refutations = proofs + len(sound), refutations + len(wrong)
+        proofs = proofs + len(sound)
+        refutations = refutations + len(wrong)
     assert min(proofs, refutations) > by_depth(1, 50)

@@ -98,7 +98,8 @@ def sampled(finite, count):
 
 
 def test_claims_are_true_where_the_evaluator_says(finite):
-    semantics, answers = finite.instance.evaluator(), set()
+    semantics = finite.instance.evaluator()
+    answers = set()
     states = sampled(finite, 200)
     for item in finite.theory.lifted.ir.properties:
         said = finite.theory.holds(item.predicate, finite.world)
@@ -110,7 +111,8 @@ def test_claims_are_true_where_the_evaluator_says(finite):
 
 
 def test_steps_have_the_successors_and_exceptions_of_the_evaluator(finite):
-    semantics, states = finite.instance.evaluator(), sampled(finite, 3)
+    semantics = finite.instance.evaluator()
+    states = sampled(finite, 3)
     for move in finite.theory.moves(finite.world):
         assert not move.left_out, move.name
         for state in states:

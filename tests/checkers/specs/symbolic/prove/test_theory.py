@@ -46,7 +46,8 @@ def sampled(finite: Finite) -> list[State]:
 
 
 def test_invariants_hold_where_the_evaluator_says(finite: Finite) -> None:
-    semantics, theory = finite.instance.evaluator(), finite.theory
+    semantics = finite.instance.evaluator()
+    theory = finite.theory
     for state in sampled(finite):
         here = finite.is_state(finite.world, state)
         for item in theory.lifted.ir.properties:
@@ -58,7 +59,8 @@ def test_invariants_hold_where_the_evaluator_says(finite: Finite) -> None:
 
 
 def test_steps_are_those_of_the_evaluator(finite: Finite) -> None:
-    semantics, theory = finite.instance.evaluator(), finite.theory
+    semantics = finite.instance.evaluator()
+    theory = finite.theory
     for state in sampled(finite):
         here = finite.is_state(finite.world, state)
         taken = [s for s in semantics.successors(state) if not isinstance(s.target, Trap)]
