@@ -55,7 +55,7 @@ from .manifest import (
 from .model import AdapterNeeded, Parameter, needs_adapter
 from .model import Model as AnyModel
 from .notebooks import require_present_classes
-from .objects import held, module_of, name_of
+from .objects import held, module_of
 from .projects import project_of
 from .properties import PropertyInfo, listed_properties, module_beside, properties_in, property_info
 
@@ -457,11 +457,6 @@ def _from_code(text: str) -> AnyModel:
     place, name = loading.split(text)
     module = loading.load_module(place)
     return _of_module(text, _spec_class(module, name), module)
-
-
-def from_class(spec: type[Spec]) -> AnyModel:
-    """The model of a spec class that is there already, with the manifest beside its file."""
-    return _of_module(name_of(spec), spec, module_of(spec))
 
 
 def _of_module(text: str, spec: type[Spec], module: ModuleType) -> AnyModel:

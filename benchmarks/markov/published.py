@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate.api.catalog.manifest import MeasureEntry
-from quorate.api.catalog.registry import from_class
+from quorate.api.catalog.registry import find
 from quorate.api.catalog.settings import resolve_settings
 from quorate.api.running.measure import MarkovLimits, run
 from quorate.checkers.specs.measure.figures import MarkovResult
@@ -30,7 +30,7 @@ class PublishedResult(NamedTuple):
 
     def measured(self) -> MarkovResult:
         """Our answer."""
-        model = from_class(self.spec)
+        model = find(f"{self.spec.__module__}:{self.spec.__name__}")
         rates = re.sub(r"\B(?=[A-Z])", "_", self.spec.__name__).lower() + ".toml"
         settings = resolve_settings(model, set_=[self.setting])
         found = run(model, settings, self.asked, Path(__file__).with_name(rates), MarkovLimits())

@@ -76,15 +76,6 @@ def admitting(parts: Sequence[GrowingPart], states: _Sample) -> tuple[GrowingPar
     return tuple(part._replace(below=max(part.below, math.floor(size) + 1)) for part, size in pairs)
 
 
-def growing_variables(
-    thirds: Sequence[_Sample],
-    start: _Sample = (),
-    declared: Callable[[str, ValuePath], Iterable[str]] = lambda *_: (),
-) -> dict[str, str]:
-    """The limits of the `growing_parts`."""
-    return limits_of(growing_parts(thirds, start, declared))
-
-
 def growing_parts(
     thirds: Sequence[_Sample],
     start: _Sample = (),

@@ -7,13 +7,9 @@ from typing import Annotated, Any
 
 import typer
 
-from quorate.api.catalog.model import Model
-from quorate.api.catalog.settings import CheckSettings
 from quorate.api.functions.validate import (
-    LogCheckOptions,
     LogCheckReport,
     explanation,
-    judge_log,
     validate,
 )
 from quorate.checkers.code import validation
@@ -91,14 +87,6 @@ def command(
         time_limit=time_limit,
     )
     return show(result, output, _details)
-
-
-def validate_log(
-    log: str, model: Model, settings: CheckSettings, *, options: LogCheckOptions, json: str | None
-) -> CommandResult[LogCheckReport]:
-    """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
-    output = JsonOutput(json)
-    return show(judge_log(log, model, settings, options), output, _details)
 
 
 def _details(report: LogCheckReport) -> Iterator[Line]:

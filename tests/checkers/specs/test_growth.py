@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers.specs.growth import growing_variables
+from quorate.checkers.specs.growth import growing_parts, limits_of
 from quorate.language.values.tuples import Row
 
 
@@ -13,6 +13,10 @@ from quorate.language.values.tuples import Row
 class Ping:
     urgent: bool
     seq: int
+
+
+def growing_variables(thirds, start=()):
+    return limits_of(growing_parts(thirds, start))
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ import pytest
 
 from quorate.api.catalog.layers import select_layer
 from quorate.api.catalog.registry import find
-from quorate.cli.commands.validate import LogCheckOptions, validate_log
+from quorate.api.functions.validate import LogCheckOptions, judge_log
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear
 from quorate.support.results import Status
@@ -29,9 +29,7 @@ OK = 200, {"ok": True}
 def validated(folder, lines):
     (log := folder / "all.ndjson").write_text("".join(f"{json.dumps(one)}\n" for one in lines))
     model, settings = select_layer(find("raft"), None, None, None)
-    return validate_log(
-        str(log), model, settings, options=LogCheckOptions("served"), json=None
-    ).status
+    return judge_log(str(log), model, settings, LogCheckOptions("served")).status
 
 
 def fill(node, keys):
