@@ -151,7 +151,8 @@ class TraceMeta:
     lists the packages involved. `explored` counts the distinct states of the search, if known.
     `processes` say which actions and variables belong to a `@process`. `roles` name the lifelines
     that are no nodes (see `display/glossary.py`); they come from the spec, and are not stored.
-    Nor is `failed_at`, the line at which a property has no value.
+    Nor are `failed_at`, the line at which a property has no value, and `may_lie_beyond`, which says
+    that a bound may hide the goal that is out of reach.
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
@@ -182,6 +183,7 @@ class TraceMeta:
     failed_at: SourceLine | None = dataclasses.field(default=None, compare=False)
     keys: KeyedSteps | None = None
     needs_result: bool = False
+    may_lie_beyond: bool = dataclasses.field(default=False, compare=False)
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

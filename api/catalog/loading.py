@@ -19,7 +19,13 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from quorate.language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors
+from quorate.language.base.diagnostics import (
+    Code,
+    Diagnostic,
+    ImportFailure,
+    MisplacedStatement,
+    SpecErrors,
+)
 from quorate.language.declare.computed import advice_at
 from quorate.language.ir.nodes import SourceSpan
 from quorate.support.errors import UsageError
@@ -277,8 +283,8 @@ def _failure_at(frame: traceback.FrameSummary, error: BaseException, what: str) 
     ours = isinstance(error, UsageError)
     message = str(error) if ours else f"{type(error).__name__}: {error}"
     advice = ""
-    if ours and (own := re.search(rf"{re.escape(file)}:(\d*)", message)):  # it names its place
-        number = int(own[1] or number)
+    if isinstance(error, MisplacedStatement) and error.file == file:
+        number = error.line
         told = message
     else:
         if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):

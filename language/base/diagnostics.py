@@ -84,6 +84,19 @@ class ImportFailure(UsageError):
     diagnostic: Diagnostic
 
 
+class MisplacedStatement(UsageError):
+    """A statement that may not stand in a class body. The message begins with its place."""
+
+    def __init__(self, problem: str, file: str, line: int) -> None:
+        super().__init__(f"{file}:{line}: {problem}")
+        self.problem = problem
+        self.file = file
+        self.line = line
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (self.problem, self.file, self.line)
+
+
 class UnusableSpec(UsageError):
     """A mistake that shows only when a spec is used. It is in a `member` of the class `owner`."""
 

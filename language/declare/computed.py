@@ -19,7 +19,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 
-from ..base.diagnostics import read_source
+from ..base.diagnostics import MisplacedStatement, read_source
 from ..base.sources import class_statement
 from ..collections.collections import Nodes
 from ..collections.frozen import UniformMap
@@ -186,18 +186,18 @@ def deferred(
     own: dict[str, Any] = {}
     made: dict[str, ComputedDefault] = {}
     for node in found.body:
-        place = f"{path}:{node.lineno}"
         plain = _stored(node) or isinstance(node, ast.AnnAssign | ast.Pass)
         plain = plain or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
         if not plain or own.keys() & _stored(node) or _has_walrus(node):
             message = "a class body that computes with parameters must set each name once"
-            raise UsageError(f"{place}: {message}: move this statement into a `@start` method")
+            advice = "move this statement into a `@start` method"
+            raise MisplacedStatement(f"{message}: {advice}", path, node.lineno)
         varying = [n for n, one in own.items() if isinstance(one, (ComputedDefault, *_DECLARED))]
         replaced = _stored(node) and all(name in given for name in _stored(node))
         if not replaced and (read := names_read(node, varying)):
             if advice := _misuse(values, node, read):
                 message = f"only the value of a variable or constant can use {min(read)} here"
-                raise UsageError(f"{place}: {message}: {advice}")
+                raise MisplacedStatement(f"{message}: {advice}", path, node.lineno)
             assert isinstance(node, ast.Assign | ast.AnnAssign)
             assert node.value is not None
             scopes = (

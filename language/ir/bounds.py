@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from .nodes import Action, Require, SpecIR, Stmt
-from .walk import rewritten, statements_of
+from .walk import find, rewritten, statements_of
 
 
 def bounds(spec: SpecIR) -> tuple[str, ...]:
@@ -19,6 +19,18 @@ def bounds_of(body: tuple[Stmt, ...]) -> Iterator[str]:
     return (
         stmt.beyond for stmt in statements_of(body) if isinstance(stmt, Require) and stmt.beyond
     )
+
+
+def highest_bounds(specs: Iterable[SpecIR]) -> dict[str, str]:
+    """Map the description of each bound to that of its highest level in some instances."""
+    families: dict[tuple[str, ...], dict[str, tuple[int, ...]]] = {}
+    for spec in specs:
+        for guard in find((spec.actions, spec.start), Require):
+            if guard.level is not None:
+                families.setdefault(guard.level.family, {})[guard.beyond] = guard.level.numbers
+    return {
+        text: max(levels, key=levels.__getitem__) for levels in families.values() for text in levels
+    }
 
 
 def without_bounds(spec: SpecIR, chosen: Callable[[Action], bool] = lambda _: True) -> SpecIR:

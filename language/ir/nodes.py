@@ -243,15 +243,29 @@ class Bind:
 
 
 @dataclass(frozen=True)
+class BoundLevel:
+    """The height of a bound in one instance.
+
+    `numbers` are the int parameters that the bound reads. `family` has all else that describes it,
+    so two levels of one family are the same bound with other numbers.
+    """
+
+    family: tuple[str, ...]
+    numbers: tuple[int, ...]
+
+
+@dataclass(frozen=True)
 class Require:
     """The action is not enabled (this branch of it, after a choice) unless the condition holds.
 
     `beyond` is there in a bound of the model, and says what is left out where it is False.
+    `level` has the parts of that text. It is not printed, and no engine needs it.
     """
 
     condition: Expr
     span: SourceSpan | None = field(default=None, compare=False)
     beyond: str = ""
+    level: BoundLevel | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

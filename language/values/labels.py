@@ -48,6 +48,7 @@ class Trap:
     `subject` is the variable, field or expression concerned; `message` a sentence for the user.
     `place` is known only where Python has run into the trap: files do not store it. The same
     goes for `detail`, the text of Python's exception, and for the `diagnostic` with the columns.
+    `is_overflow` marks a set that has outgrown its capacity in compiled code.
     """
 
     kind: TrapKind
@@ -57,6 +58,7 @@ class Trap:
     place: SourceLine | None = field(default=None, compare=False, repr=False)
     detail: str = field(default="", compare=False, repr=False)
     diagnostic: Diagnostic | None = field(default=None, compare=False, repr=False)
+    is_overflow: bool = field(default=False, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -404,10 +404,12 @@ class PeerStreams:
         name = said.get("from", "")
         if self._pem and not _is_certified(name, context):
             await self._refuse_uncertified(name[:64], context)
-        if reason := self._objection(name, said):
-            if reason == _OTHER_GROUP:
-                self._note_claim(name)
+        if said.get("to") != self._config.name or name in ("", self._config.name):
+            reason = f"the node at this address is {self._config.name}"
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
+        if said.get("group-bin") != self._group:
+            self._note_claim(name)
+            await context.abort(grpc.StatusCode.PERMISSION_DENIED, _OTHER_GROUP)
         if self._may_yet_be_taken_back(name, said):
             await context.abort(grpc.StatusCode.UNAVAILABLE, "it is still asking its other peers")
         if objection := self._admit(greetings.from_metadata, self._me, said):
@@ -457,11 +459,6 @@ class PeerStreams:
         with suppress(ValueError):
             return greetings.from_metadata(me, said).is_new
         return False
-
-    def _objection(self, name: str, said: dict[str, Any]) -> str | None:
-        if said.get("to") != self._config.name or name in ("", self._config.name):
-            return f"the node at this address is {self._config.name}"
-        return _OTHER_GROUP if said.get("group-bin") != self._group else None
 
     def _note_claim(self, name: str) -> None:
         """Only tell the operator: either side may be wrong, and no peer may stop this node."""

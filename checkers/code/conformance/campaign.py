@@ -660,7 +660,8 @@ class _Campaign:
         named = [tester for tester in self.testers if tester.explored.is_named]
         failed = [tester for tester in self.testers if tester.done.failures]
         main = (failed or named or self.testers)[-1]
-        result = self._with_results(total([tester.result() for tester in self.testers]))
+        specs = [tester.graph.instance.ir for tester in self.testers]
+        result = self._with_results(total([tester.result() for tester in self.testers], specs))
         overlaps = total_overlaps(self.overlaps)
         crashes = [search.found for search in self.crash_searches]
         reasons = [*result.reasons, *self.reasons]

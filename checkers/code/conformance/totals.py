@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -10,6 +9,8 @@ from typing import Any
 
 from quorate.harness.adapter import Control
 from quorate.harness.outside import Contact, OutsideRecord
+from quorate.language.ir.bounds import highest_bounds
+from quorate.language.ir.nodes import SpecIR
 
 from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
@@ -31,8 +32,13 @@ _ADDED = (
 _JOINED = "divergences", "groups", "tolerated", "instances"
 
 
-def total(parts: Sequence[Conformance]) -> Conformance:
-    """The transitions of all instances. These share one record of what was compared."""
+def total(parts: Sequence[Conformance], specs: Iterable[SpecIR] = ()) -> Conformance:
+    """The transitions of all instances. These share one record of what was compared.
+
+    A bound that the instances' `specs` have at several heights is named once, at the highest.
+    """
+    highest = highest_bounds(specs)
+    bounds = (highest.get(bound, bound) for part in parts for bound in part.not_driven)
     found: dict[str, Any] = _sums(parts, _ADDED)
     found |= {name: sum((getattr(part, name) for part in parts), ()) for name in _JOINED}
     actions: dict[str, tuple[int, int]] = {}
@@ -54,7 +60,7 @@ def total(parts: Sequence[Conformance]) -> Conformance:
         compared={name: times for part in parts for name, times in part.compared.items()},
         reasons=tuple(dict.fromkeys(reason for part in parts for reason in part.reasons)),
         unjudged=tuple(dict.fromkeys(claim for part in parts for claim in part.unjudged)),
-        not_driven=_highest(bound for part in parts for bound in part.not_driven),
+        not_driven=tuple(dict.fromkeys(bounds)),
     )
 
 
@@ -91,14 +97,3 @@ def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
 
 def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:
     return {name: sum(getattr(part, name) for part in parts) for name in names}
-
-
-def _highest(bounds: Iterable[str]) -> tuple[str, ...]:
-    """Keep one of the bounds that differ only in the values of parameters: the highest."""
-    alike: dict[str, list[str]] = {}
-    for text in bounds:
-        alike.setdefault(re.sub(r"=\d+", "=", text), []).append(text)
-    return tuple(
-        max(some, key=lambda text: list(map(int, re.findall(r"=(\d+)", text))))
-        for some in alike.values()
-    )

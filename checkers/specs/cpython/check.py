@@ -262,7 +262,7 @@ class _CPythonModelCheck:
 
     def _add(self, finding: EvidenceRun, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
-        name, kind, path, trap, label, note = finding
+        name, kind, path, trap, label, note, may_lie_beyond = finding
         if trap is not None:
             asserted = trap.kind is TrapKind.ASSERT
             fails = "fails" if asserted else "cannot be evaluated"
@@ -274,7 +274,9 @@ class _CPythonModelCheck:
         if path is not None:
             ending = TrapStep(label, trap) if label and trap else None
             meta = dataclasses.replace(self._meta, property=name, property_kind=kind, trap=ending)
-            meta = dataclasses.replace(meta, note="" if ending else note)
+            meta = dataclasses.replace(
+                meta, note="" if ending else note, may_lie_beyond=may_lie_beyond
+            )
             trace = self._trace(path, meta, repeated)
         if all(one.property != name for one in self._violations):
             message = trace.claim if trace and not trap else note

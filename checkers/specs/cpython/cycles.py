@@ -91,8 +91,9 @@ def _in_reach(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdic
         return LivenessVerdict()
     edges_at = enumerate(search.edges or ())
     cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
-    note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
-    finding = EvidenceRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
+    finding = EvidenceRun(claim.name, claim.kind.value, PathToState(min(stuck)))
+    if min(stuck) in leading_to(cut):
+        finding = finding._replace(note=MAY_LIE_BEYOND, may_lie_beyond=True)
     return LivenessVerdict(finding)
 
 

@@ -68,6 +68,7 @@ class EvidenceRun(NamedTuple):
     trap: Trap | None = None
     label: Label | None = None
     note: str = ""
+    may_lie_beyond: bool = False
 
 
 @dataclass

@@ -97,7 +97,9 @@ class TraceBuilder:
                     seen.add(step.target)
                     todo.append(step.target)
         trace = confirmed.trace(run, item.name, item.kind.value)
-        return replace(trace, meta=replace(trace.meta, note=MAY_LIE_BEYOND)) if cut else trace
+        if not cut:
+            return trace
+        return replace(trace, meta=replace(trace.meta, note=MAY_LIE_BEYOND, may_lie_beyond=True))
 
     def lasso(self, states: Sequence[Words], loop: int, item: Property) -> Violation:
         """A lasso of real states, not representatives, that refutes a claim of progress."""

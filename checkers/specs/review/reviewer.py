@@ -443,9 +443,7 @@ class InstanceReviewer:
             other, result = self.decided({**self._case.parameters, **changes}, search)
         except (UsageError, SpecErrors, SpecProblem) as error:
             return NearbyVerdicts(reason=f"it is refused: {str(error).splitlines()[0]}")
-        doubtful = [
-            one for one in result.violations if one.trace and one.trace.meta.note == MAY_LIE_BEYOND
-        ]
+        doubtful = [one for one in result.violations if one.trace and one.trace.meta.may_lie_beyond]
         failed = [one for one in result.violations if one.kind != "bounds" and one not in doubtful]
         if faults and failed and not any(map(result.coverage.get, faults)):
             return NearbyVerdicts(reason="a claim fails there without a fault")

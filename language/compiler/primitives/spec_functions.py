@@ -7,7 +7,7 @@ from enum import Enum
 
 from ...base.diagnostics import Code
 from ...declare import declarations
-from ...ir.nodes import Apply, Expr, Op, Require, Stmt
+from ...ir.nodes import Apply, BoundLevel, Expr, Op, Require, Stmt
 from ...ir.types import BOOL, DictType, MapType, Type
 from ...schema.tables import SpecFeature
 from ..analysis import aliases
@@ -77,22 +77,29 @@ def _within(body: Builder, node: ast.Call) -> list[Stmt]:
             advice = 'write `within(self.crashes < self.max_crashes, "more crashes")`'
             message = "within() takes a condition, and a text that says what lies beyond it"
             body.fail(Code.CALL, message, node, advice)
-    return _guard(body, node, _with_parameters(body, beyond, limit))
+    return _guard(body, node, *_described(body, beyond, limit))
 
 
-def _with_parameters(body: Builder, beyond: str, limit: ast.expr) -> str:
+def _described(body: Builder, beyond: str, limit: ast.expr) -> tuple[str, BoundLevel]:
     """The description of a bound in the IR, including the parameters that it depends on."""
     read = [inner.attr for inner in ast.walk(limit) if isinstance(inner, ast.Attribute)]
     given = {name: body.shape.parameters.get(name) for name in read}
     shown = {n: v.name if isinstance(v, Enum) else v for n, v in given.items()}
-    values = [f"{n}={str(v).lower()}" for n, v in shown.items() if isinstance(v, int | str)]
-    told = f"{beyond} ({', '.join(values)})" if values else beyond
-    return " ".join(told.replace('"', "'").split())
+    values = {n: f"{n}={str(v).lower()}" for n, v in shown.items() if isinstance(v, int | str)}
+    told = f"{beyond} ({', '.join(values.values())})" if values else beyond
+    numbers = {name: value for name, value in shown.items() if type(value) is int}
+    others = (name if name in numbers else text for name, text in values.items())
+    level = BoundLevel((beyond, *others), tuple(numbers.values()))
+    return " ".join(told.replace('"', "'").split()), level
 
 
-def _guard(body: Builder, node: ast.Call, beyond: str) -> list[Stmt]:
+def _guard(
+    body: Builder, node: ast.Call, beyond: str, level: BoundLevel | None = None
+) -> list[Stmt]:
     if not body.guards:
         body.fail(Code.EFFECT, f"{ast.unparse(node.func)}() belongs in an action", node)
     test = body.condition(node.args[0])
     body.narrowed = {**body.narrowed, **learn(body, node.args[0], True)}
-    return [] if construct.is_true(test) else [Require(test, body.span(node.args[0]), beyond)]
+    if construct.is_true(test):
+        return []
+    return [Require(test, body.span(node.args[0]), beyond, level)]

@@ -470,3 +470,17 @@ def test_a_campaign_keeps_its_name_in_junit_wherever_it_ends(quorate, store, sta
     put("many", "clearing", store=store)
     assert quorate("ci", "--workers", 1, "--junit", "out.xml").status == status
     assert 'classname="shelf.many" name="code (conform)"' in Path("out.xml").read_text()
+
+
+def test_a_bound_is_named_once_at_its_highest(quorate):
+    put("wide", "many", "clearing")
+    bounds = conform(quorate)["not_driven"]
+    assert bounds == ["more items (max_items=6)", "more clears (max_clears=1)"]
+
+
+def test_bounds_whose_words_differ_only_in_a_number_are_both_named(quorate):
+    put("clearing")
+    shelf = SHELF.replace('self.max_items, "more items"', '1, "more at site=1"')
+    shelf = shelf.replace('self.max_clears, "more clears"', '1, "more at site=2"')
+    write(Path(), "shelf.py", shelf)
+    assert conform(quorate)["not_driven"] == ["more at site=1", "more at site=2"]

@@ -201,3 +201,17 @@ def test_a_wrong_call_is_no_error_in_the_spec(quorate: Quorate) -> None:
 def test_a_missing_module_is_answered_with_the_page_on_tla(quorate: Quorate, name: str) -> None:
     ran = quorate("check", name)
     assert (ran.status, "docs/from-tla.md" in ran.err, "raft" in ran.err) == (2, True, False)
+
+
+@pytest.mark.parametrize(
+    ("mistake", "line"),
+    [
+        ("size: int = parameter(1)\n    count: int = size + 1\n    count = 2", 7),
+        ('from quorate.language import UsageError\n    raise UsageError(f"{__file__}:99")', 6),
+    ],
+    ids=["a misplaced statement", "a message that quotes a place"],
+)
+def test_the_line_of_an_error_at_import_is_that_of_its_statement(quorate, mistake, line):
+    edit("mine.py", SPEC.replace("count: int = 0", mistake))
+    (error,) = quorate("check", "mine.py", "--json", "-").json["spec_errors"]
+    assert (error["file"], error["line"], error["code"]) == ("mine.py", line, "Q103")

@@ -56,7 +56,7 @@ def test_every_kind_of_node_and_type_occurs() -> None:
         if dataclasses.is_dataclass(kind) and isinstance(kind, type) and not found_in_seeds()[kind]
     ]
     # These occur as source, by `progress.py` and `dicts.py`.
-    assert missing == ["SourceSpan", "Fairness", "DictType"]
+    assert missing == ["SourceSpan", "BoundLevel", "Fairness", "DictType"]
 
 
 def test_the_same_seed_gives_the_same_spec() -> None:

@@ -459,11 +459,16 @@ def _load(path: Path) -> _CachedObjectCode | None:
         names, plain_traps, code, size = marshal.loads(read_sealed(path) or b"")
     except (EOFError, ValueError):
         return None
-    traps = tuple(Trap(TrapKind(kind), *rest) for kind, *rest in json.loads(plain_traps))
+    traps = tuple(
+        Trap(TrapKind(kind), *rest, is_overflow=is_overflow)
+        for kind, *rest, is_overflow in json.loads(plain_traps)
+    )
     return _CachedObjectCode(names, traps, code, size)
 
 
 def _save(path: Path, entry: _CachedObjectCode) -> None:
     """Keep an entry for next time; where that is not possible, it is compiled again."""
-    traps = json.dumps([(t.kind.value, t.subject, t.message, t.line) for t in entry.traps])
+    traps = json.dumps(
+        [(t.kind.value, t.subject, t.message, t.line, t.is_overflow) for t in entry.traps]
+    )
     write_sealed(path, marshal.dumps((entry.names, traps, entry.code, entry.size)))

@@ -17,7 +17,6 @@ from ..bfs.paths import path_to
 from ..bfs.search import TRAPS, BreadthFirstSearch, HitKind, SearchHit
 from ..compiled import CompiledCheck, TooNarrow
 from ..counterexamples import TraceBuilder
-from ..lowering.context import OVER_CAPACITY
 from ..threads.workers import Words
 from .verdicts import PropertyVerdicts
 
@@ -31,11 +30,11 @@ def require_set_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) ->
         if finding.kind not in TRAPS:
             continue
         trap = compiled.native.traps[finding.number - 1]
-        if trap.message == OVER_CAPACITY:
+        if trap.is_overflow:
             spans = (getattr(node, "span", None) for node in parts_of(compiled.instance.ir))
             place = next((span for span in spans if span and span.line == trap.line), None)
             advice = "build it in one comprehension, or of elements with tighter bounds"
-            raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {OVER_CAPACITY}", place, advice)])
+            raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {trap.message}", place, advice)])
 
 
 @dataclass

@@ -118,7 +118,9 @@ class LoweringContext:
     def overflow(self, subject: str) -> Refuse:
         """Code for a set that outgrew what compiled code has room for, where no bound is given."""
         line = None if self.place is None else self.place.line
-        return self.refuse_with(Trap(TrapKind.BOUND, subject, OVER_CAPACITY, line))
+        return self.refuse_with(
+            Trap(TrapKind.BOUND, subject, OVER_CAPACITY, line, is_overflow=True)
+        )
 
 
 def _is_ours(trap: Trap, node: Apply | Comprehension | Assign | Mutate) -> bool:

@@ -72,6 +72,19 @@ class Unguarded(Spec):
         self.flag = True
 
 
+class Gathering(Spec):
+    """A local set grows in a loop, beyond the capacity that compiled code gives it."""
+
+    count: Number = 0
+
+    @action
+    def gather(self) -> None:
+        readings: Set[Reading] = Set()
+        for a in range(100):
+            readings = readings | {Reading(a, self.count, 0)}
+        self.count = len(readings)
+
+
 class Still(Spec):
     """No step at all."""
 
@@ -90,6 +103,12 @@ def test_too_large_is_an_error_of_the_spec_at_the_line_that_has_to_change() -> N
     assert diagnostic.code.value == "Q502"
     assert "1,000,000,000" in diagnostic.message
     assert "reading.a == reading.b" in str(caught.value) or "def see" in str(caught.value)
+
+
+def test_a_local_set_that_overflows_is_an_error_also_in_cached_code() -> None:
+    for _ in range(2):
+        with pytest.raises(SpecErrors, match=r"Q502.*a set has more elements at once"):
+            explore(instantiate(Gathering, {}))
 
 
 def test_a_set_over_many_elements_needs_no_bound() -> None:
