@@ -460,8 +460,8 @@ def _load(path: Path) -> _CachedObjectCode | None:
     except (EOFError, ValueError):
         return None
     traps = tuple(
-        Trap(TrapKind(kind), *rest, is_overflow=is_overflow)
-        for kind, *rest, is_overflow in json.loads(plain_traps)
+        Trap(TrapKind(kind), subject, message, line, is_overflow=is_overflow)
+        for kind, subject, message, line, is_overflow in json.loads(plain_traps)
     )
     return _CachedObjectCode(names, traps, code, size)
 
