@@ -9,7 +9,8 @@ from quorate.harness import Control, Host, StepRefused
 class Session:
     def __init__(self):
         self.wire = {}  # by the spec's message; delivered messages stay, as with duplicating=true
-        self.orders_db, self.billing_db = Database(), Database()
+        self.orders_db = Database()
+        self.billing_db = Database()
         self.orders = OrderService(self.orders_db, self.send)
         self.billing = Billing(self.billing_db, self.send)
 
@@ -71,7 +72,8 @@ class Session:
                 self.billing.start()
 
     def project(self):
-        rows, books = self.orders_db.rows, self.billing_db.rows
+        rows = self.orders_db.rows
+        books = self.billing_db.rows
         floor, ahead = books.get(("inbox", "orders"), (0, []))
         return {
             "status": {

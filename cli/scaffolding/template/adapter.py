@@ -68,7 +68,8 @@ class Session:
 
     def project(self):
         """Return the code's state, under the names of the spec's variables."""
-        nodes, servers = self.nodes, self.servers
+        nodes = self.nodes
+        servers = self.servers
         return {
             "voted_for": {nodes[n]: nodes.get(one.voted_for) for n, one in servers.items()},
             "votes": {nodes[n]: {nodes[v] for v in one.votes} for n, one in servers.items()},

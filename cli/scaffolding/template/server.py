@@ -18,7 +18,10 @@ class Server:
         save: Callable[[str], Awaitable[None]],
         send: Callable[[str, str], None],
     ) -> None:
-        self.name, self.peers, self.save, self.send = name, peers, save, send
+        self.name = name
+        self.peers = peers
+        self.save = save
+        self.send = send
         self.voted_for = saved
         self.votes: set[str] = set()
 

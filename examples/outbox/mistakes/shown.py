@@ -26,7 +26,8 @@ async def kill_when(task, condition):
 class World:
     def __init__(self):
         self.wire = {"billing": [], "orders": []}
-        self.orders_db, self.billing_db = Database(), Database()
+        self.orders_db = Database()
+        self.billing_db = Database()
         self.orders = OrderService(self.orders_db, self.send)
         self.start_billing()
 
@@ -39,7 +40,8 @@ class World:
 
     async def published(self):
         await self.orders.relay()
-        events, self.wire["billing"] = self.wire["billing"], []
+        events = self.wire["billing"]
+        self.wire["billing"] = []
         return events
 
     async def consume(self, events):
