@@ -10,7 +10,7 @@ from quorate.harness.judgement import has_mistake
 from quorate.harness.replay import SPEC
 from quorate.reports.json_objects import Json
 from quorate.support.errors import UsageError
-from quorate.support.omissions import INTERRUPTION
+from quorate.support.omissions import INTERRUPTION, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
 from quorate.support.suggestions import unknown
@@ -120,6 +120,9 @@ def bisection_result(report: BisectReport) -> Result[BisectReport]:
         outcome = report.verdict.value
         reason = INTERRUPTED
         omissions.append(INTERRUPTION)
+    elif report.verdict is BisectVerdict.INCONCLUSIVE:
+        outcome = report.verdict.value
+        reason = "no version gave a result"
     elif report.introduced is None:
         reason = "none that was tried"
     else:
@@ -215,4 +218,9 @@ def _attempt(loaded: LoadedTrace, against: str) -> BisectStepResult:
         return BisectStepResult(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     omissions = located(loaded.model, result.omissions)
-    return BisectStepResult(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
+    is_bad = result.outcome is Outcome.REPRODUCED
+    if (
+        is_bad and loaded.trace.meta.property
+    ):  # Without a property, it shows only what was compared.
+        omissions = as_limits(omissions)
+    return BisectStepResult(is_bad, result.outcome, place, omissions)

@@ -6,7 +6,7 @@ import itertools
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 
-from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.trace import Outcome
@@ -89,7 +89,7 @@ class VersionBisection:
             (index, step.bad) for index, step in sorted(self.tried.items()) if step.bad is not None
         ]
         for index, step in sorted(self.tried.items()):
-            yield from as_limits(step.omissions) if step.bad else step.omissions
+            yield from step.omissions
             if step.bad is None:
                 near = [bad for at, bad in known if at < index][-1:]
                 near += [bad for at, bad in known if at > index][:1]

@@ -171,6 +171,22 @@ def test_wrong_input_gets_one_message(
     assert (ran.status, message in ran.err) == (2, True), ran.err
 
 
+def test_a_trace_without_steps_or_property_leaves_a_doubt(trace: Path, quorate: Quorate) -> None:
+    document = json.loads(trace.read_text())
+    del document["states"][1:]
+    meta = document["#meta"]
+    document["#meta"] = {key: value for key, value in meta.items() if "property" not in key}
+    trace.write_text(json.dumps(document))
+    told = quorate("bisect", trace, "--package", "tally", "--json", "-").json
+    assert "nothing_replayed" in {doubt["kind"] for doubt in told["doubts"]}
+
+
+def test_no_version_is_cleared_if_none_gave_a_result(trace: Path, quorate: Quorate) -> None:
+    write(Path(), "tally_adapter.py", ADAPTER.replace('{"value": self.tally.value}', "{}"))
+    ran = quorate("bisect", trace, "--package", "tally")
+    assert (ran.status, ran.out.splitlines()[0]) == (3, "inconclusive: no version gave a result")
+
+
 def test_a_version_that_pip_does_not_find_is_named(
     trace: Path, quorate: Quorate, cache: Path
 ) -> None:
