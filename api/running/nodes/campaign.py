@@ -153,6 +153,7 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
         error=more.error,
         answers=total.answers + more.answers,
         has_written=total.has_written or more.has_written,
+        has_seen_effect=total.has_seen_effect or more.has_seen_effect,
         undecided_histories=total.undecided_histories + more.undecided_histories,
         is_deterministic=total.is_deterministic and more.is_deterministic,
         is_late=total.is_late or more.is_late,

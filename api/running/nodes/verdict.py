@@ -179,6 +179,8 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.UNJUDGED_ANSWERS.of(f"the answers of {runs} were too hard to judge")
     elif not (result.answers or result.failures):
         yield OmissionKind.UNJUDGED_ANSWERS.of("no request was ever answered")
+    elif not (result.has_seen_effect or result.failures):
+        yield OmissionKind.NO_EFFECT_SEEN.of()
     if result.undecided_progress:
         yield OmissionKind.UNDECIDED_PROGRESS.of()
     if result.left_down:

@@ -93,6 +93,12 @@ class HistoryResult:
         subject = f"the {name} of {named(one.f)}, as in {self.history.where(one.call)}"
         return OmissionKind.UNREAD_ARGUMENT.of(subject), *self._omissions()
 
+    @property
+    def is_vacuous(self) -> bool:
+        """True for a pass in which each answer would also be right in the initial state."""
+        kinds = OmissionKind.NO_EFFECT_SEEN, OmissionKind.NO_VALUES
+        return any(omission.kind in kinds for omission in self.history.omissions)
+
     def _omissions(self) -> tuple[Omission, ...]:
         """Of the history's own doubts, only those of its reading could undo a violation."""
         found = list(dict.fromkeys([*self.history.omissions, *self._shared_processes()]))

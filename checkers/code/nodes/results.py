@@ -103,6 +103,8 @@ class NodeResult:
     """The successful answers that the history checker has judged."""
     has_written: bool = False
     """True if one of these answers was not that of a read."""
+    has_seen_effect: bool = False
+    """True if one of them would have been wrong in the initial state."""
     undecided_histories: int = 0
     never_requested: tuple[str, ...] = ()
     """The requests of the spec for which no arguments could be made."""

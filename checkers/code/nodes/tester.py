@@ -186,6 +186,7 @@ class NodeTester:
             result.answers += answers
             answered = {event["f"] for event in events if event["type"] == "ok"}
             result.has_written |= answered != {READ}
+            result.has_seen_effect |= not judged.is_vacuous
         else:
             result.undecided_histories += 1
         return None

@@ -436,6 +436,8 @@ class _StressRun:
             found.gaps += coverage.unused_guides(self._target, found.injected)
             found.gaps += coverage.untried_datagram_faults(self._cluster, found.injected)
             found.gaps += coverage.harmless_faults(self._target, found.injected)
+            if found.judgement is not None and found.judgement.is_vacuous:
+                found.gaps.append(OmissionKind.NO_EFFECT_SEEN.of())
         if found.is_wrong and self._suspicion and self._target.connect:
             found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._suspicion))
 
@@ -449,7 +451,20 @@ class _StressRun:
             return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"
         if self._eventual and not self._has_settled:
             return "the last reads were not judged"
+        if not self._has_check():
+            return "the workload has no model and no check of its own"
         return self._untested
+
+    def _has_check(self) -> bool:
+        """False if nothing judges the history or the event logs."""
+        target = self._target
+        if self._workload.model or target.level or (target.events and target.events.validate):
+            return True
+        own = self._workload
+        return any(
+            getattr(type(own), name) is not getattr(Workload, name) or name in vars(own)
+            for name in ("wrong", "unsettled", "lost")
+        )
 
     def _validate(self, arguments: Sequence[str]) -> events.EventLogVerdict:
         if any(one.torn for one in self._found.injected) and not self._target.groups[0].tear:

@@ -79,6 +79,7 @@ def test_right_code_is_quiet_and_each_check_has_had_work():
     assert result.coverage.judged == ("never_back",)
     assert result.settled == result.runs == 20
     assert result.answers > 20
+    assert result.has_seen_effect
     assert result.is_deterministic
     assert {"crashes", "partitions", "messages lost"} <= set(result.happened)
 

@@ -143,6 +143,37 @@ def test_a_lost_transaction_is_shown_with_all_its_steps(tmp_path):
     assert line == f"1 acknowledged write, such as txn({json.dumps(steps)})"
 
 
+OWN_WORKLOADS = """
+from quorate.checkers.code.stress import ClientCall, Workload
+
+class Unjudged(Workload):
+    def calls(self, client, random):
+        while True:
+            yield ClientCall("write", client, 1)
+
+class Unread(Unjudged):
+    model = "register"
+"""
+
+
+def strike_with(workload):
+    Path("own.py").write_text(OWN_WORKLOADS)
+
+    def is_busy(found):
+        return "succeeded" not in found.nothing
+
+    return strike(target(), [], 0.5, workload=f"own.py:{workload}", until=is_busy)
+
+
+def test_a_workload_without_any_check_shows_nothing():
+    headline = summary.headline(strike_with("Unjudged"))
+    assert headline == "showed nothing: the workload has no model and no check of its own"
+
+
+def test_a_workload_that_never_reads_what_it_writes_is_a_doubt():
+    assert OmissionKind.NO_EFFECT_SEEN.of() in strike_with("Unread").omissions
+
+
 def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):
     found = strike(target(ports=[side], count=2, side=side), [isolate("n2", 0, 9)], 0.5)
     assert summary.headline(found).startswith("showed nothing: no byte passed a link between nodes")

@@ -120,3 +120,12 @@ class OnlyReads(HidesCount):
     def request(self, request):
         if request.action == "read":
             request.answer(0)
+
+
+class NeverRead(Right):
+    options: ClassVar = {"answers": "counter"}
+
+    def request(self, request):
+        if request.action != "read":
+            super().request(request)
+            request.answer()
