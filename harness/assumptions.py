@@ -9,7 +9,12 @@ from dataclasses import dataclass
 from quorate.language.base.kinds import Kind
 
 from .adapter import NamesNetwork, TrustingAdapter
-from .lockstep.torn_steps import NETWORK_NAME
+
+_NETWORK_NAME = re.compile(
+    r"(.*_|(?-i:[a-z]+(?=[A-Z])))?"
+    r"(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
+    re.IGNORECASE,
+)
 
 
 @dataclass(frozen=True)
@@ -61,7 +66,7 @@ class Assumptions:
     def may_hold_messages(self, variable: str) -> bool:
         """True for a variable that the adapter lists or, without a list, for a usual name."""
         if self.message_variables is None:
-            return NETWORK_NAME.fullmatch(variable) is not None
+            return _NETWORK_NAME.fullmatch(variable) is not None
         return variable in self.message_variables
 
     def covers(self, action: str, kind: Kind, guard: str = "") -> bool:

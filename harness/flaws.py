@@ -28,7 +28,8 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import OF_RUNS, Outcome, Trace
 
-from .adapter import AnyAdapter, Control, is_trusted, loses_power
+from .adapter import AnyAdapter, Control, loses_power
+from .assumptions import Assumptions
 from .designs import (
     Alternative,
     Comparison,
@@ -40,9 +41,9 @@ from .designs import (
     with_claim,
     with_process_run_on,
 )
+from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
-from .lockstep.session_run import BY_ENVIRONMENT
 from .lockstep.torn_steps import only_discards
 from .replay import PARTED, ReplayResult, follow, omitting
 from .whole_trace import WholeTraceResult, WholeTraceTest, only
@@ -169,7 +170,7 @@ class FlawTester:
     def _is_allowed_by_flaw(self, trace: Trace, step: int, state: State) -> bool:
         """True if the flawed design takes a step in a state, and code is expected to refuse it."""
         label = twice_around(trace).labels[step - 1]
-        if _is_assumed(self.adapter, label):
+        if _is_assumed(self.adapter, self.design(frozenset()), state, label):
             return False
         return bool(_taken(self.design(frozenset(trace.meta.flaws)), state, label))
 
@@ -233,8 +234,8 @@ class FlawTester:
         return with_capacity(design, lambda: steps(ir=design.ir, semantics=design.reference()))
 
 
-def _is_assumed(adapter: AnyAdapter, label: Label) -> bool:
-    return label.kind in BY_ENVIRONMENT or is_trusted(adapter, label)
+def _is_assumed(adapter: AnyAdapter, correct: Instance, state: State, label: Label) -> bool:
+    return GuardTrials(correct).is_assumed(Assumptions.of(adapter), state, label)
 
 
 def _has_left_by_result(trace: Trace, result: ReplayResult) -> bool:
@@ -325,8 +326,10 @@ class _DesignPair:
             refused.append((found.step, found.alternatives[0].run))
         if not refused:
             return None
-        label = steps.labels[refused[0][0] - 1]
-        return refused[0] if _is_assumed(self.tester.adapter, label) else None
+        step, run = refused[0]
+        label = steps.labels[step - 1]
+        is_assumed = _is_assumed(self.tester.adapter, self.correct, run.states[-1], label)
+        return refused[0] if is_assumed else None
 
     def _exposed(self, result: ReplayResult) -> ReplayResult:
         """Judge code whose environment has broken an assumption of the correct design.
@@ -420,7 +423,10 @@ class _DesignPair:
     def _discards(self, steps: Trace, step: int, shown: Named) -> bool:
         claimed = variables_read(self.trace.meta.property, self.correct.ir)
         label = steps.labels[step - 1] if step else None
-        return label is not None and only_discards(label, steps.named(step - 1), shown, claimed)
+        if label is None:
+            return False
+        assumptions = Assumptions.of(self.tester.adapter)
+        return only_discards(label, steps.named(step - 1), shown, claimed, assumptions)
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult

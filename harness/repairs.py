@@ -14,7 +14,7 @@ from typing import TypeVar
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.language.instance import Instance
-from quorate.language.observable import observable, unguarded
+from quorate.language.observable import observable
 from quorate.language.retries import with_capacity
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
@@ -27,9 +27,9 @@ from quorate.traces.trace import Outcome, Trace, TraceMeta
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
 from .designs import compare, extended, is_cut, state_like
+from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .flaws import FlawTester
-from .lockstep.session_run import BY_ENVIRONMENT
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, replay_on_code
 
 T = TypeVar("T")
@@ -108,24 +108,20 @@ class RepairTester:
         for number, (stored, label) in enumerate(zip(trace.states, labels, strict=False), start=1):
             state = state_like(semantics, stored)
             if state is not None and not semantics.outcomes(state, label):
-                found.append(_RefusedStep(number, label, stored, self._false_guards(label, stored)))
+                found.append(
+                    _RefusedStep(number, label, stored, self._trials.false(stored, label) or ())
+                )
         return found
 
-    def _false_guards(self, label: Label, values: State) -> tuple[Guard, ...]:
-        semantics = unguarded(self.design, lambda _: True)
-        if semantics is None or (state := state_like(semantics, values)) is None:
-            return ()
-        steps = semantics.unguarded_steps(label.action, state, [label])
-        same = [step for step in steps if step.label.parameters == label.parameters]
-        told = [step for step in same if step.label.is_told_as(label)]
-        fewest = min((step.dropped for step in told or same), key=len, default=frozenset[Guard]())
-        return tuple(sorted(fewest, key=lambda guard: (guard.place.line, guard.text)))
+    @cached_property
+    def _trials(self) -> GuardTrials:
+        return GuardTrials(self.design)
 
     def _excused(self) -> ReplayResult | None:
         """The result for a trace that needs the world to do what the design rules out."""
         ended = replace(self.on_spec, differences=())
         for step in self._refused:
-            if self._is_assumed(step):
+            if self._trials.is_assumed(Assumptions.of(self.adapter), step.state, step.label):
                 detail = f"it needs {step}, which is assumed not to happen"
             elif self._is_unsent(step):
                 detail = f"{step}, delivers a message that nobody has sent"
@@ -142,15 +138,6 @@ class RepairTester:
                 return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
         return None
 
-    def _is_assumed(self, step: _RefusedStep) -> bool:
-        label = step.label
-        assumed = Assumptions.of(self.adapter)
-        if label.kind in BY_ENVIRONMENT or assumed.covers(label.action, label.kind):
-            return True
-        if not step.guards:
-            return any(entry.action == label.action for entry in assumed.entries)
-        return any(assumed.covers(label.action, label.kind, guard.text) for guard in step.guards)
-
     def _is_unsent(self, step: _RefusedStep) -> bool:
         """True for the delivery of a message that is nowhere in the state."""
         if step.label.kind is not Kind.DELIVER or self._is_of_code:
@@ -160,10 +147,12 @@ class RepairTester:
 
     def _may_be_unsent(self, step: _RefusedStep) -> bool:
         """True if the spec refuses a step because something is not in the network."""
-        if self._is_of_code or not self._may_deliver(step.label):
+        assumptions = Assumptions.of(self.adapter)
+        is_declared = assumptions.message_variables is not None
+        if self._is_of_code or not (is_declared or self._may_deliver(step.label)):
             return False
-        read = (name for guard in step.guards if not guard.is_negation for name in guard.reads)
-        return any(map(Assumptions.of(self.adapter).may_hold_messages, read))
+        network = list(filter(assumptions.may_hold_messages, self.trace.variables))
+        return any(self._trials.waits(x, step.state, step.label, network) for x in step.guards)
 
     @property
     def _is_of_code(self) -> bool:

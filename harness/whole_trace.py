@@ -28,6 +28,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace
 
 from .adapter import AnyAdapter
+from .assumptions import Assumptions
 from .coroutines import strict_awaiting
 from .designs import is_cut, state_like
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
@@ -210,7 +211,7 @@ class _Walk:
             if stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED:
                 raise _End from None  # The spec has no state for the code to be in.
         shown = self._shown()
-        if only_discards(label, here, shown, self._claimed):
+        if only_discards(label, here, shown, self._claimed, Assumptions.of(self._test.adapter)):
             raise _End  # The spec has no state without that message.
         others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
         ends = [x.target for x in others if x.label.kind is label.kind]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
@@ -16,12 +15,7 @@ from quorate.traces.formatting import show
 from quorate.traces.partial_states import Named
 
 from ..adapter import TornStep
-
-NETWORK_NAME = re.compile(
-    r"(.*_)?(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
-    re.IGNORECASE,
-)
-"""The usual names of a variable that holds messages."""
+from ..assumptions import Assumptions
 
 
 def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
@@ -89,7 +83,9 @@ def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
     return reason, state_differences(crash.after[-1], crash.shown)
 
 
-def only_discards(label: Label, before: Named, shown: Named, claimed: Collection[str]) -> bool:
+def only_discards(
+    label: Label, before: Named, shown: Named, claimed: Collection[str], assumptions: Assumptions
+) -> bool:
     """True if code has refused a delivery by taking its message out of the network.
 
     That is no refusal if the network is among the `claimed` variables.
@@ -99,7 +95,7 @@ def only_discards(label: Label, before: Named, shown: Named, claimed: Collection
         return False
     network = before[changed[0]]
     messages = (value for _, value in label.parameters if holds_message(network, value))
-    is_delivery = label.kind is Kind.DELIVER or NETWORK_NAME.fullmatch(changed[0])
+    is_delivery = label.kind is Kind.DELIVER or assumptions.may_hold_messages(changed[0])
     rests = ({changed[0]: _without(network, message)} for message in messages if is_delivery)
     return any(not state_differences(rest, {changed[0]: shown[changed[0]]}) for rest in rests)
 

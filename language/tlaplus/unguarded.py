@@ -137,7 +137,9 @@ class _Rewritten:
             case Builtin("=", (Builtin("'", (Variable() as variable,)), _)):
                 self._assigned.add(variable.name)
             case Builtin("\\in" | "\\subseteq", (Builtin("'", (Variable() as variable,)), _)):
-                return self._guard_on_result(term) if variable.name in self._assigned else term
+                if variable.name in self._assigned:
+                    return self._guard_on_result(term)
+                return self._choice(term, variable) if term.name == "\\in" else term
             case Builtin(name) if name in _COMPARISONS:
                 return self._guard_on_result(term)
             case Binding(Binder.EXISTS):
@@ -170,12 +172,10 @@ class _Rewritten:
     def _is_receipt(self, binding: Binding) -> bool:
         r"""True for `\E x \in S: A /\ B` if `x \in S` has to hold, while `A` and `B` need not."""
         domain = binding.bounds[0].domain
-        if domain is None or self._parts.is_action(domain) or not (reads := self._reads(domain)):
+        if domain is None or self._parts.is_action(binding) or not self._reads(domain):
             return False
-        place = SourceLine(domain.span.file, domain.span.line)
-        is_fixed = not self._may_drop(
-            Guard(self._action.name, text_at(domain.span), place, reads, False)
-        )
+        whole = self._described(text_at(binding.span), binding, frozenset(), is_negation=False)
+        is_fixed = not self._may_drop(whole)
         has_parts = isinstance(binding.body, Builtin) and binding.body.name == AND
         return is_fixed and has_parts and len(binding.bounds) == 1
 
@@ -197,6 +197,19 @@ class _Rewritten:
             return term
         switch = self._unless_dropped(number, negated(term), term)
         self._afterwards[switch] = number
+        return switch
+
+    def _choice(self, term: Builtin, variable: Variable) -> Term:
+        r"""Rewrite `x' \in S`, which demands that `S` is not empty. Without that, `x` stays."""
+        primed, options = term.arguments
+        if self._parts.is_action(options) or not self._reads(options):
+            return term
+        text = f"{text_at(options.span)} # {{}}"
+        number = self._number(text, options, frozenset(), is_negation=False)
+        if number is None:
+            return term
+        switch = self._unless_dropped(number, applied("=", primed, variable), term)
+        self._conditions[switch] = number, applied("#", options, Builtin("set", (), term.span))
         return switch
 
     def _exists(self, binding: Binding, drawn: frozenset[str]) -> Term:
@@ -223,13 +236,18 @@ class _Rewritten:
         self, text: str, term: Term, drawn: frozenset[str], *, is_negation: bool
     ) -> int | None:
         """The number of a new guard, if it may be dropped."""
-        place = SourceLine(term.span.file, term.span.line)
-        named = self._reads(term)
-        guard = Guard(self._action.name, text, place, named or drawn, is_negation, not named)
+        guard = self._described(text, term, drawn, is_negation=is_negation)
         if not self._may_drop(guard):
             return None
         self.guards.append(guard)
         return len(self.guards) - 1
+
+    def _described(
+        self, text: str, term: Term, drawn: frozenset[str], *, is_negation: bool
+    ) -> Guard:
+        place = SourceLine(term.span.file, term.span.line)
+        named = self._reads(term)
+        return Guard(self._action.name, text, place, named or drawn, is_negation, not named)
 
     def _reads(self, term: Term) -> frozenset[str]:
         return frozenset(self._variables[index] for index in self._parts.uses.of(term).variables)

@@ -394,6 +394,7 @@ class _Campaign:
             if not is_excused and (tester.done.failures or tester.is_halted):
                 break
         self.testers = begun or unstarted[:1]
+        self.omissions += [doubt for tester in begun for doubt in tester.spec.unasked_guards()]
         for tester in unstarted if begun else ():
             name = tester.explored.name
             why = tester.done.failures[0].reason

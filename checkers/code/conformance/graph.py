@@ -16,6 +16,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.partial_states import Named
 
@@ -75,17 +76,28 @@ class SpecGraph:
     def may_ask(self, state: int, label: Label) -> bool:
         """False if a step is forbidden as its message is not on its way, or by an assumption."""
         network = self._network
-        if network.lacks_message(label, self.graph.state(state)):
+        values = self.graph.state(state)
+        if network.lacks_message(label, values):
+            return False
+        if network.trials.is_assumed(self._assumptions, values, label):
             return False
         receipt = network.receipt(label.action)
-        may_wait = bool(receipt.variables) and not receipt.carriers
-        has_conditions = any(entry.condition for entry in self._assumptions.entries)
-        for guard in self.guards(state, label) if may_wait or has_conditions else ():
-            if self._assumptions.covers(label.action, label.kind, guard.text):
-                return False
-            if may_wait and network.is_awaited_by(label.action, guard):
-                return False
-        return True
+        if not receipt.variables:
+            return True
+        false = network.trials.false(values, label)
+        return false is not None and not any(network.waits(x, values, label) for x in false)
+
+    def unasked_guards(self) -> Iterator[Omission]:
+        """A doubt for each guard that `may_ask` spares, although it may be up to the code."""
+        asked = {label.action: label.kind for label in self.others}
+        for action, kind in asked.items():
+            receipt = self._network.receipt(action)
+            spared = receipt.guards if receipt.doubt else frozenset()
+            for guard in sorted(spared, key=lambda guard: guard.text):
+                if not self._assumptions.covers(action, kind, guard.text):
+                    name = f"`{guard.action}: {guard.text}`"
+                    why = f"the code was not asked, since {receipt.doubt}"
+                    yield OmissionKind.UNTESTED_GUARD.of(name, why, guard.place)
 
     @cached_property
     def _own(self) -> AutoCapacityEvaluator:

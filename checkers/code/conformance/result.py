@@ -328,7 +328,7 @@ class Conformance:
     @property
     def needed_guards(self) -> tuple[TestedGuard, ...]:
         """The `guards` without the assumptions."""
-        return tuple(guard for guard in self.guards if guard.verdict is not GuardVerdict.ASSUMED)
+        return tuple(guard for guard in self.guards if not guard.verdict.is_of_world)
 
     @property
     def is_untried(self) -> bool:

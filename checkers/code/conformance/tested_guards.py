@@ -15,7 +15,7 @@ class GuardVerdict(Enum):
 
     MISSING: the code goes on, and a claim breaks in its state. UNDECIDED: that is not known.
     HARMLESS: it goes on, but no claim breaks. KEPT: it refuses. UNTRIED: no time was left
-    to ask it. ASSUMED: it was not to be asked.
+    to ask it. ASSUMED: it was not to be asked. WAITING: that would take a message that nobody sent.
     """
 
     MISSING = "missing"
@@ -24,11 +24,17 @@ class GuardVerdict(Enum):
     KEPT = "kept"
     UNTRIED = "untried"
     ASSUMED = "assumed"
+    WAITING = "waiting"
+
+    @property
+    def is_of_world(self) -> bool:
+        """True if the guard is not up to the code."""
+        return self in (GuardVerdict.ASSUMED, GuardVerdict.WAITING)
 
 
 @dataclass(frozen=True)
 class TestedGuard:
-    """A guard that a `claim` needs, or that the adapter declares to be an assumption.
+    """A guard that a `claim` needs, or that is an assumption about the world.
 
     An assumption about all guards of an action has no `condition`. `refusals` counts the steps that
     the code refused, and `because` is the reason for an assumption or for the lack of a verdict.
@@ -63,7 +69,7 @@ class TestedGuard:
                 return f"the code refused the step {counted(self.refusals, 'time')}"
             case GuardVerdict.UNTRIED:
                 return "no time was left to ask the code"
-            case GuardVerdict.ASSUMED:
+            case GuardVerdict.ASSUMED | GuardVerdict.WAITING:
                 return ": ".join(filter(None, ("assumed, and not tested", self.because)))
 
 

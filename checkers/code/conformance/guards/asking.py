@@ -215,7 +215,8 @@ class GuardDriver:
         """True if the code has only discarded a message, or taken an allowed step instead."""
         graph = self._graph
         before = graph.named(edge.source)
-        network = graph.rule.network.variables & shown.keys()
+        awaited = graph.rule.network.receipt(edge.label.action).variables
+        network = (graph.rule.network.variables | awaited) & shown.keys()
         others = {name: value for name, value in shown.items() if name not in network}
         has_no_new = all(only_lacks(before[name], shown[name], ()) for name in network)
         if has_no_new and not state_differences(before, others):

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from quorate.language.base.kinds import Kind
+from quorate.language.guards import Guard
 from quorate.language.instance import Instance
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
@@ -57,3 +58,12 @@ def assumed_guards(rule: GuardRule) -> Iterator[TestedGuard]:
         action = entry.action
         name = f"every {action.value} step" if isinstance(action, Kind) else action
         yield TestedGuard(name, entry.condition, GuardVerdict.ASSUMED, because=entry.because)
+
+
+def waiting_guards(rule: GuardRule, guards: Iterable[Guard]) -> Iterator[TestedGuard]:
+    """An entry for each guard that was not tested because it waits for a message."""
+    for guard in guards:
+        awaited = ", ".join(sorted(guard.reads & rule.network.receipt(guard.action).variables))
+        because = f"it waits for a message in {awaited}, and Quorate makes up no message"
+        verdict = GuardVerdict.WAITING
+        yield TestedGuard(guard.action, guard.text, verdict, place=guard.place, because=because)

@@ -65,7 +65,8 @@ class Edge:
     """A step for which the `dropped` guards are false. It has no `target` if it has a `trap`.
 
     `seen` is the code's latest reaction. An edge `is_closed` once its violation has been judged.
-    The code is never asked for one that `is_withheld`.
+    The code is not asked for one that `is_withheld`: it may need a message that nobody has sent,
+    or a node that is down.
     """
 
     source: int
@@ -123,6 +124,7 @@ class UnguardedGraph:
         self._numbers: dict[State, int] = {}
         self._edges: dict[int, list[Edge]] = {}
         self._false: dict[tuple[int, ...], list[str]] = {}
+        self._released: set[Guard] = set()
         self._depth: dict[int, int] = {}
         self._sent: dict[tuple[object, ...], list[Label]] = {}
 
@@ -149,6 +151,15 @@ class UnguardedGraph:
                         self._depth[edge.target] = self._depth[source] + 1
                         waiting.append(edge.target)
         self.is_whole = len(waiting) <= most
+
+    def release(self, guard: Guard) -> None:
+        """Let the code be asked without a guard on who is up, which may be about another node."""
+        self._released.add(guard)
+        for edge in (edge for edges in self._edges.values() for edge in edges):
+            if edge.is_withheld and edge.dropped == {guard}:
+                edge.is_withheld = False
+                if edge.source in self.came:
+                    self.forbidden.append(edge)
 
     def number(self, state: State) -> int:
         """The number of a state, which may be new."""
@@ -193,7 +204,7 @@ class UnguardedGraph:
             self.tick()
             state = self.states[source]
             possible = self.rule.possible(state, list(dict.fromkeys(self._steps(state))))
-            self._edges[source] = [self._edge(source, step) for step in possible]
+            self._edges[source] = [self._edge(source, *step) for step in possible]
         return self._edges[source]
 
     def _steps(self, state: State) -> Iterator[UnguardedStep]:
@@ -223,8 +234,9 @@ class UnguardedGraph:
             self._sent[key] = list(islice(sent, _KNOWN_LABELS))
         return self._sent[key]
 
-    def _edge(self, source: int, step: UnguardedStep) -> Edge:
-        is_withheld = self.rule.is_withheld(self.states[source], step)
+    def _edge(self, source: int, step: UnguardedStep, may_be_unsent: bool) -> Edge:
+        is_down = self.rule.may_ask_the_dead(self.states[source], step)
+        is_withheld = may_be_unsent or (is_down and not step.dropped <= self._released)
         if isinstance(step.target, Trap):
             return Edge(source, step.label, None, step.dropped, step.target.kind, is_withheld)
         return Edge(source, step.label, self.number(step.target), step.dropped, None, is_withheld)

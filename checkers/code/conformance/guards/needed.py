@@ -21,7 +21,7 @@ class GuardNeeds:
     """The `needed` guards, each with a counterexample, and those that are known to be `unneeded`.
 
     The `withheld` guards may be up to the code, which must not be asked to break them. Each has
-    the claim that needs it, or an empty name if it is about messages and its search did not end.
+    the claim that needs it, or an empty name if its search did not end.
     """
 
     needed: dict[Guard, Counterexample] = field(default_factory=dict)
@@ -49,21 +49,23 @@ class GuardNeeds:
     def _search(self, graph: UnguardedGraph, states: int) -> None:
         rule = graph.rule
         asked = _by_guard(graph.forbidden)
-        doubtful = {x: edges for x, edges in _by_guard(graph.withheld).items() if rule.doubt(x)}
-        self.withheld = {
-            x: "" for x in doubtful if rule.doubt_on_messages(x) and not rule.is_bound(x)
-        }
-        most = max(states // max(len(asked) + len(doubtful), 1), LEAST_STATES)
+        unasked = _by_guard(graph.withheld)
+        self.withheld = {x: "" for x in unasked if rule.doubt(x) and not rule.is_bound(x)}
+        most = max(states // max(len(asked) + len(unasked), 1), LEAST_STATES)
         for guard, edges in asked.items():
             found, is_complete = graph.search(edges, partial(_may_be_asked, guard), most)
             if found is not None:
                 self.needed[guard] = found
             elif is_complete or rule.is_bound(guard):
                 self.unneeded.add(guard)
-        for guard, edges in doubtful.items():
+        for guard, edges in unasked.items():
             found, is_complete = graph.search(edges, partial(_drops_only, guard), most)
-            if found is not None:
+            if found is not None and rule.doubt(guard):
                 self.withheld[guard] = found.claim
+            elif found is not None:
+                graph.release(guard)
+                self.needed.setdefault(guard, found)
+                self.unneeded.discard(guard)
             elif is_complete:
                 self.withheld.pop(guard, None)
 

@@ -16,7 +16,9 @@ from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 
 from ..roles.downtime import Downtime
-from ..roles.network import ROUTING_FIELDS, Network, taken_out
+from ..roles.messages import ROUTING_FIELDS
+from ..roles.needs import taken_out
+from ..roles.network import Network
 from ..roles.sample import labels_by_action, sampled_steps
 
 _UPPER_LIMIT = re.compile(
@@ -25,6 +27,7 @@ _UPPER_LIMIT = re.compile(
 _ENDS_IN_NUMBER = re.compile(r"(?:<=?|\\leq)\s*\d+$")
 _TYPE_INVARIANT = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
 _FIELD_EQUATION = re.compile(r"^\w+\.\w+ ?= ?[^=]|[^=<>!]= ?\w+\.\w+$")
+_EQUATION = re.compile(r"(?<![=<>!/])==?(?![=<>])|\b(?:is|in)\b")
 
 
 class GuardRule:
@@ -43,12 +46,14 @@ class GuardRule:
         self.network = Network.of(graph, sample, assumptions)
         self.downtime = Downtime.of(self._names, sample)
         self.known = labels_by_action(graph)
-        """Some steps that the design takes."""
+        """Some steps that the design takes, and some with messages that it refuses."""
         named = (action for action, receipt in self.network.receipts.items() if receipt.carriers)
         labels = (label for action in named for label in self.known.get(action, ()))
         self._delivered = {x for label in labels for x in self.network.received(label, ())}
-        self.awaited: set[str] = set()
-        """The variables in which some guard waits for a message."""
+        for action, receipt in self.network.receipts.items():
+            self.known[action] = [*receipt.refused, *self.known.get(action, ())]
+        self.waiting: set[Guard] = set()
+        """The guards that were taken to wait for a message, and for nothing else."""
         self.up: set[str] = set()
         """The variables in which some guard looks if a node is up."""
 
@@ -62,25 +67,17 @@ class GuardRule:
             return False
         kind = self._kinds[guard.action]
         self._seen.add(guard)
-        if kind in BY_ENVIRONMENT or self._is_assumed(guard):
+        if kind in BY_ENVIRONMENT or self.assumptions.covers(guard.action, kind, guard.text):
             return False
         receipt = self.network.receipt(guard.action)
-        if awaited := self._awaited_by(guard):
-            if receipt.doubt:
-                return True
-            self.awaited |= awaited
-            if guard.is_drawn:
-                return not _is_routing(guard)
-            return bool(guard.reads - awaited) and not guard.reads & self.downtime.flags
+        if self._is_on_message(guard) and _is_routing(guard):
+            return False
+        if guard in receipt.guards and not receipt.doubt:
+            self.waiting.add(guard)
+            return False
         if self._reads_only_flags(guard):
             self.up |= guard.reads
-            return True
-        if guard.reads or not (receipt.variables or kind is Kind.DELIVER):
-            return True
-        return bool(receipt.carriers) and not _is_routing(guard)
-
-    def _is_assumed(self, guard: Guard) -> bool:
-        return self.assumptions.covers(guard.action, self._kinds[guard.action], guard.text)
+        return True
 
     def applies(self, entry: TrustedGuard) -> bool:
         """False for an assumption that names no action, or no guard that was seen to be false."""
@@ -88,62 +85,77 @@ class GuardRule:
             return any(entry.covers(action, kind, "") for action, kind in self._kinds.items())
         return any(entry.covers(x.action, self._kinds[x.action], x.text) for x in self._seen)
 
-    def possible(self, state: State, steps: Sequence[UnguardedStep]) -> Iterator[UnguardedStep]:
-        """Yield those of the steps out of a state that the code's world may ask it for."""
+    def possible(
+        self, state: State, steps: Sequence[UnguardedStep]
+    ) -> Iterator[tuple[UnguardedStep, bool]]:
+        """Yield those of the steps out of a state that the code's world may ask it for.
+
+        Each comes with True if it may need a message that nobody has sent.
+        """
         restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
+        doubtful = {step: self._needing_a_message(state, step) for step in steps}
         tests = {step: list(filter(self._tests_message, step.dropped)) for step in steps}
         handled: set[Value] = set()
         if any(tests.values()):
-            others = (x for x in steps if not tests[x] and x.label.kind not in BY_ENVIRONMENT)
+            real = (x for x in steps if not (tests[x] or doubtful[x]))
+            others = (x for x in real if x.label.kind not in BY_ENVIRONMENT)
             handled.update(message for step in others for message in self._received(state, step))
         for step in steps:
             if self.downtime.rules_out(step, restarts):
                 continue
-            if not tests[step] or self._is_unwanted(state, step, tests[step], handled):
-                yield step
+            if doubtful[step] and not self.network.receipt(step.label.action).doubt:
+                self.waiting.update(doubtful[step])
+            elif doubtful[step]:
+                yield step, True
+            elif not tests[step] or self._is_unwanted(state, step, tests[step], handled):
+                yield step, False
 
-    def is_withheld(self, state: State, step: UnguardedStep) -> bool:
-        """True for a possible step that may need an unsent message, or a node that is down."""
-        if any(map(self.doubt_on_messages, step.dropped)):
-            return True
-        if not any(map(self._may_be_on_the_actor, step.dropped)):
+    def may_ask_the_dead(self, state: State, step: UnguardedStep) -> bool:
+        """True if a step lacks a guard on who is up, in a state in which somebody may be down."""
+        if not any(map(self._reads_only_flags, step.dropped)):
             return False
         values = zip(self._names, state, self._start, strict=True)
         return any(now != first for name, now, first in values if name in self.downtime.flags)
 
     def doubt(self, guard: Guard) -> str:
-        """The reason, if there is one, why a guard of withheld steps may be up to the code."""
-        if self._may_be_on_the_actor(guard) and len(self._on_who_is_up(guard.action)) > 1:
-            return "it may be about another node than the one that takes the step"
-        return self.doubt_on_messages(guard)
+        """The reason why a guard that seems to wait for a message may be up to the code."""
+        receipt = self.network.receipt(guard.action)
+        return receipt.doubt if guard.reads & receipt.variables else ""
 
     def uncertainty(self, guard: Guard) -> str:
         """The reason, if there is one, why a dropped guard may describe the code's world."""
         if self._reads_only_flags(guard):
             return "the guard may be an assumption about the detection of failures"
-        if guard.is_negation or self._tests_message(guard):
+        if self._tests_message(guard):
             return ""
         receipt = self.network.receipt(guard.action)
         if receipt.variables and not receipt.carriers and _FIELD_EQUATION.search(guard.text):
             return "the step does not name its message, so the adapter may have made one up"
-        if guard.reads & self.network.variables and not guard.is_drawn:
+        if guard.reads & self.network.variables and not (guard.is_drawn or guard.is_negation):
             return "the guard may be an assumption about the network"
         return ""
 
-    def _awaited_by(self, guard: Guard) -> frozenset[str]:
-        """The variables in which a guard may wait for a message."""
-        awaited = self.network.receipt(guard.action).variables
-        return frozenset() if guard.is_negation else guard.reads & awaited
-
-    def doubt_on_messages(self, guard: Guard) -> str:
-        """The same, if the guard may wait for a message."""
-        return self.network.receipt(guard.action).doubt if self._awaited_by(guard) else ""
+    def _is_on_message(self, guard: Guard) -> bool:
+        """True for a guard on an argument that may be a message, or on one from the network."""
+        receipt = self.network.receipt(guard.action)
+        if guard.reads:
+            return guard.is_drawn and bool(guard.reads & receipt.variables)
+        return bool(receipt.variables) or self._kinds[guard.action] is Kind.DELIVER
 
     def _tests_message(self, guard: Guard) -> bool:
-        """True for a dropped guard about a message, as opposed to one about the receiver alone."""
-        if guard.reads:
-            return bool(self._awaited_by(guard)) and not self.doubt_on_messages(guard)
-        return bool(self.network.receipt(guard.action).carriers)
+        """True for a guard on the content of a message that its step names, or takes out."""
+        receipt = self.network.receipt(guard.action)
+        is_taken_out = bool(guard.reads) and receipt.consumes and guard not in receipt.guards
+        return self._is_on_message(guard) and (bool(receipt.carriers) or is_taken_out)
+
+    def _needing_a_message(self, state: State, step: UnguardedStep) -> list[Guard]:
+        """The dropped guards of a step that another message would satisfy."""
+        return [
+            guard
+            for guard in step.dropped
+            if guard.reads and not self._tests_message(guard)
+            if self._is_on_message(guard) or self.network.waits(guard, state, step.label)
+        ]
 
     def _is_unwanted(
         self, state: State, step: UnguardedStep, tests: list[Guard], handled: set[Value]
@@ -152,34 +164,19 @@ class GuardRule:
         received = self._received(state, step)
         if len(tests) > 1 or not received or not received.isdisjoint(handled):
             return False
-        if tests[0].is_drawn:
-            return received.isdisjoint(self._delivered)
-        return received <= self._taken_out(state, step)
+        return received.isdisjoint(self._delivered) or not tests[0].is_drawn
 
     def _received(self, state: State, step: UnguardedStep) -> frozenset[Value]:
-        return self.network.received(step.label, self._taken_out(state, step))
-
-    def _taken_out(self, state: State, step: UnguardedStep) -> set[Value]:
         if isinstance(step.target, Trap):
-            return set()
+            return self.network.received(step.label, ())
+        awaited = self.network.receipt(step.label.action).variables
         changes = zip(self._names, state, step.target, strict=True)
-        pairs = (pair for name, *pair in changes if name in self.network.variables)
-        return {message for before, after in pairs for message in taken_out(before, after)}
+        pairs = (pair for name, *pair in changes if name in awaited)
+        taken = {message for before, after in pairs for message in taken_out(before, after)}
+        return self.network.received(step.label, taken)
 
     def _reads_only_flags(self, guard: Guard) -> bool:
         return bool(guard.reads) and guard.reads <= self.downtime.flags
-
-    def _on_who_is_up(self, action: str) -> set[str]:
-        """The conditions of an action that want some node to be up."""
-        own = (guard for guard in self._seen if guard.action == action and not guard.is_negation)
-        return {guard.text for guard in own if self._reads_only_flags(guard)}
-
-    def _may_be_on_the_actor(self, guard: Guard) -> bool:
-        """True for a guard on who is up, unless an assumed one says that the acting node is."""
-        if not self._reads_only_flags(guard):
-            return False
-        conditions = (x.condition for x in self.assumptions.entries if x.action == guard.action)
-        return self.downtime.flags.isdisjoint(re.findall(r"\w+", " ".join(conditions)))
 
     def is_bound(self, guard: Guard) -> bool:
         """True for a guard that may only keep the instance small, of which code knows nothing.
@@ -206,7 +203,8 @@ class GuardRule:
 def _is_routing(guard: Guard) -> bool:
     """True for a guard that says for which action, or which node, a message is."""
     words = re.findall(r"\w+", guard.text)
-    return "isinstance" in words or not ROUTING_FIELDS.isdisjoint(words)
+    is_equation = _EQUATION.search(guard.text) is not None
+    return "isinstance" in words or (is_equation and not ROUTING_FIELDS.isdisjoint(words))
 
 
 def _is_limit(guard: Guard) -> bool:

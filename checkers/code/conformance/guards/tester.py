@@ -36,7 +36,7 @@ from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
 from ..timeouts import StopReason, run_with_timeouts
 from .asking import GuardDriver, StepCount
-from .findings import assumed_guards, finding_of
+from .findings import assumed_guards, finding_of, waiting_guards
 from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
 from .needed import LEAST_STATES, GuardNeeds
 from .rule import GuardRule
@@ -441,9 +441,10 @@ class _GuardTester:
             self._undecided[guard] = f"the code was not asked, since {graph.rule.doubt(guard)}"
         every = {*self._needed, *self._missing, *self._undecided, *self._unfollowed()}
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
+        waiting = sorted(graph.rule.waiting - every, key=_in_order)
         omissions = list(self._limits())
         return GuardCoverage(
-            guards=(*guards, *assumed_guards(graph.rule)),
+            guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
             findings=tuple(self._findings),
             omissions=tuple(omissions),
             steps=self._done.steps,
@@ -492,7 +493,8 @@ class _GuardTester:
         rule = self._graph.rule
         if self._is_sample:
             yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
-        yield from OmissionKind.NETWORK_GUARD.each(sorted(rule.awaited))
+        awaited = (x.reads & rule.network.receipt(x.action).variables for x in rule.waiting)
+        yield from OmissionKind.NETWORK_GUARD.each(sorted(set[str]().union(*awaited)))
         yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
         for guard in self._lacked:
             is_listed = guard in self._needed or guard in self._missing or guard in self._undecided

@@ -1,41 +1,48 @@
-"""Finds the variables that hold a spec's messages, so that none is delivered before it is sent."""
+"""Finds the actions that wait for messages, so that none is delivered before it is sent.
+
+What is known of an action decides about its guards. If it only waits for one message, they describe
+the world. If it may do more than that, or the variable may be no network, they are in doubt.
+"""
 
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
+from itertools import islice
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions
-from quorate.harness.lockstep.torn_steps import holds_message
+from quorate.harness.false_guards import GuardTrials
 from quorate.language.base.kinds import Kind
+from quorate.language.guards import Guard
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
-from quorate.traces.claims.disabled import FalseGuard
-from quorate.traces.display.glossary import RECEIVERS
-from quorate.traces.display.messages import message_of
-from quorate.traces.formatting import is_record, record_fields
+from quorate.traces.formatting import is_record
 
-from .needs import StepNeeds
+from .messages import differs_in_content, is_compound, looks_like_message, named_message
+from .needs import StepNeeds, messages_in, some, taken_out
 from .sample import SampledStep
 
-ROUTING_FIELDS = frozenset({"type", "kind", "tag", "mtype", *RECEIVERS})
-"""The fields that say for which action, or which node, a message is."""
-_NEGATION = re.compile(r"^not\b|\bnot in\b|^~|\\notin")
+_POSSIBLE_NAME = re.compile(r"(.*_)?(bus|sent|requests|replies|responses)", re.IGNORECASE)
+_ALIKE = 8  # other messages that are tried in place of a step's own
 
 
 @dataclass(frozen=True)
 class Receipt:
-    """The `variables` in which an action waits for messages.
+    """The `variables` in which an action waits for messages, and the `guards` that were seen to.
 
-    The `carriers` are the positions of those that hold its argument. A `doubt` says why its guards
-    on these variables may be up to the code all the same.
+    The `carriers` are the positions of those that hold its argument. It `consumes` if it takes
+    messages out. A `doubt` says why its waiting guards may be up to the code all the same,
+    as when they have `refused` some steps for the content of a message.
     """
 
-    variables: frozenset[str]
+    variables: frozenset[str] = frozenset()
+    guards: frozenset[Guard] = frozenset()
     carriers: frozenset[int] = frozenset()
+    consumes: bool = False
+    refused: tuple[Label, ...] = ()
     doubt: str = ""
 
 
@@ -45,142 +52,175 @@ class Network:
 
     variables: frozenset[str]
     receipts: Mapping[str, Receipt]
+    trials: GuardTrials
 
     @classmethod
     def of(
         cls, graph: StateGraph, sample: Sequence[list[SampledStep]], assumptions: Assumptions
     ) -> Network:
-        """Learn from the steps of each action, unless the adapter names the variables."""
-        finder = _NetworkFinder(graph, sample, assumptions)
-        receipts = {steps[0].label.action: finder.receipt(steps) for steps in sample}
-        waiting = {action: receipt for action, receipt in receipts.items() if receipt.variables}
-        return cls(finder.known, waiting)
+        """Learn from the steps of each action, and from the variables that the adapter names."""
+        finder = _ReceiptFinder(graph, sample, assumptions)
+        receipts = {action: finder.receipt(action) for action in finder.awaited}
+        return cls(finder.known, receipts, finder.trials)
 
     def receipt(self, action: str) -> Receipt:
         """The receipt of an action, which is empty if it waits for no message."""
-        return self.receipts.get(action) or Receipt(frozenset())
+        return self.receipts.get(action) or Receipt()
 
     def received(self, label: Label, taken: Iterable[Value]) -> frozenset[Value]:
         """The messages of a step: its argument, or else those `taken` out of the network."""
-        return frozenset([_message(label)] if self.receipt(label.action).carriers else taken)
+        return frozenset([named_message(label)] if self.receipt(label.action).carriers else taken)
 
     def lacks_message(self, label: Label, state: State) -> bool:
         """True for the delivery of a message that is not on its way."""
         carriers = self.receipt(label.action).carriers
-        return not all(holds_message(state[at], _message(label)) for at in carriers)
+        return not all(named_message(label) in messages_in(state[at]) for at in carriers)
 
-    def is_awaited_by(self, action: str, guard: FalseGuard) -> bool:
-        """True for a false guard that may want some message to be on its way."""
-        words = re.findall(r"\w+", " ".join([guard.text, *(name for name, _ in guard.values)]))
-        awaited = self.receipt(action).variables
-        return not awaited.isdisjoint(words) and not _NEGATION.search(guard.text)
+    def waits(self, guard: Guard, state: State, label: Label) -> bool:
+        """True if a guard of a step waits for a message."""
+        receipt = self.receipt(label.action)
+        return guard in receipt.guards or self.trials.waits(guard, state, label, receipt.variables)
 
 
-class _NetworkFinder:
-    """Tells the variables that are `known` to hold messages from those that only may."""
+class _ReceiptFinder:
+    """Finds the variables that are `known` to hold messages, and those `awaited` by each action."""
 
     def __init__(
         self, graph: StateGraph, sample: Sequence[list[SampledStep]], assumptions: Assumptions
     ) -> None:
         ir = graph.instance.ir
+        self.trials = GuardTrials(graph.instance)
         self._names = [variable.name for variable in ir.variables]
-        self._start = graph.state(int(graph.initial[0]))
-        self._needs = StepNeeds(graph.instance, self._start)
+        self._steps = {steps[0].label.action: steps for steps in sample}
+        self._needs = StepNeeds(graph.instance, graph.state(int(graph.initial[0])))
         self._named = frozenset(filter(assumptions.may_hold_messages, self._names))
         self._is_declared = assumptions.message_variables is not None
-        self.known = self._named
-        self._suspected = frozenset[str]()
-        if self._is_declared:
-            return
-        records = self._records(sample)
-        deliveries = [steps for steps in sample if steps[0].label.kind is Kind.DELIVER]
-        self.known = self._named.intersection(records).union(*map(self._source, deliveries))
-        self._suspected = self._named
-        if not any(action.kind is Kind.DELIVER for action in ir.actions):
-            routed = (name for name, found in records.items() if any(map(_is_routed, found)))
-            self._suspected = self._named.union(routed, *map(self._consumed, sample))
+        self._has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
+        self._certain = {action: self._source(steps) for action, steps in self._steps.items()}
+        sources = frozenset[str]().union(*self._certain.values())
+        self.known = frozenset(x for x in sources if x in self._named or self._records(x))
+        found = {x: own or self._guessed(self._steps[x]) for x, own in self._certain.items()}
+        self.awaited = {action: variables for action, variables in found.items() if variables}
 
-    def receipt(self, steps: list[SampledStep]) -> Receipt:
-        """The receipt of the action that has these steps."""
-        if awaited := self._needs.variables(steps, self.known):
-            carriers = frozenset(map(self._names.index, awaited & self._holding(steps)))
-            is_counting = self._needs.several_messages(steps, self.known)
-            doubt = f"it counts the messages in {_listed(awaited)}" if is_counting else ""
-            return Receipt(awaited, carriers, doubt)
-        guessed = self._needs.variables(steps, self._guesses(steps[0].label.kind))
-        return Receipt(guessed, doubt=f"it may wait for a message in {_listed(guessed)}")
+    def receipt(self, action: str) -> Receipt:
+        """The receipt of an action that waits."""
+        steps = self._steps[action]
+        awaited = self.awaited[action]
+        emptied = ((self.trials.emptied(step.before, awaited), step.label) for step in some(steps))
+        false = (guard for trial in emptied for guard in self.trials.false(*trial) or ())
+        guards = frozenset(guard for guard in false if guard.reads & awaited)
+        refused = tuple(
+            dict.fromkeys(self._refused(action, guards) if self._certain[action] else ())
+        )
+        return Receipt(
+            variables=awaited,
+            guards=guards,
+            carriers=frozenset(map(self._names.index, self._carriers(action))),
+            consumes=any(self._taken(step, awaited) for step in steps),
+            refused=refused,
+            doubt=self._doubt(action, refused).format(", ".join(sorted(awaited))),
+        )
 
-    def _guesses(self, kind: Kind) -> Collection[str]:
-        """The variables in which a step may wait for a message that is in no known one."""
-        if self._is_declared or kind not in (Kind.DELIVER, Kind.INTERNAL):
-            return ()
-        return self._names if kind is Kind.DELIVER else self._suspected
+    def _doubt(self, action: str, refused: Sequence[Label]) -> str:
+        if not self._certain[action]:
+            return "it may wait for a message in {}"
+        if [] in self._sufficient[action]:
+            return "it counts the messages in {}"
+        if refused:
+            return "it picks among the messages in {} by their content"
+        return ""
+
+    def _carriers(self, action: str) -> frozenset[str]:
+        return self._certain[action] & self._holding(self._steps[action])
+
+    # -- the variables -----------------------------------------------------------------------------
 
     def _source(self, steps: list[SampledStep]) -> frozenset[str]:
-        """The variables from which a delivery takes its message, if that is clear."""
+        """The variables from which an action is known to take its messages."""
+        kind = steps[0].label.kind
+        named = self._needs.variables(steps, self._named)
         holding = self._holding(steps)
-        if named := holding & self._named or self._needs.variables(steps, self._named):
+        if self._is_declared or (named and kind is Kind.DELIVER):
             return named
-        if is_record(_message(steps[0].label)):
-            needed = self._needs.variables(steps, holding)
-            return needed & self._consumed(steps) or needed
+        if kind is Kind.INTERNAL and not self._has_deliveries:
+            return frozenset(x for x in named if x in holding or self._has_messages(x))
+        if kind is not Kind.DELIVER:
+            return frozenset()
+        if is_record(named_message(steps[0].label)):
+            return self._needs.variables(steps, holding)
         needed = self._needs.variables(steps, self._names)
         return needed & holding if len(needed) == 1 else frozenset()
 
+    def _guessed(self, steps: list[SampledStep]) -> frozenset[str]:
+        """The variables in which any other action may wait for a message."""
+        kind = steps[0].label.kind
+        if self._is_declared:
+            return frozenset()
+        if kind is Kind.DELIVER:
+            return self._needs.variables(steps, self._names)
+        if kind is not Kind.INTERNAL:
+            return self._needs.variables(steps, self.known)
+        possible = {*self._named, *self.known, *self._holding(steps)}
+        possible.update(filter(self._has_messages, self._names))
+        possible.update(x for x in self._names if _POSSIBLE_NAME.fullmatch(x) and self._records(x))
+        return self._needs.variables(steps, possible)
+
     def _holding(self, steps: list[SampledStep]) -> frozenset[str]:
         """The variables that have an action's message before each of its steps."""
-        pairs = [(step.before, _message(step.label)) for step in steps]
+        pairs = [(step.before, named_message(step.label)) for step in steps]
         return frozenset(
             name
             for at, name in enumerate(self._names)
-            if all(x is not None and holds_message(state[at], x) for state, x in pairs)
+            if all(x is not None and x in messages_in(state[at]) for state, x in pairs)
         )
 
-    def _consumed(self, steps: list[SampledStep]) -> frozenset[str]:
-        """Those of them from which some step removes it."""
-        return frozenset(
-            name
-            for name in self._holding(steps)
-            for step in steps
-            if not holds_message(step.after[self._names.index(name)], _message(step.label))
-        )
+    def _records(self, name: str) -> list[Value]:
+        return list(filter(is_compound, self._sent[name]))
 
-    def _records(self, sample: Sequence[list[SampledStep]]) -> dict[str, set[Value]]:
-        """The records and tuples that steps have put into each variable, if there are any."""
-        found: dict[str, set[Value]] = {}
-        for step in (step for steps in sample for step in steps):
+    def _has_messages(self, name: str) -> bool:
+        return any(map(looks_like_message, self._sent[name]))
+
+    @cached_property
+    def _sent(self) -> dict[str, list[Value]]:
+        """The elements that steps have put into each variable."""
+        found: dict[str, set[Value]] = {name: set() for name in self._names}
+        for step in (step for steps in self._steps.values() for step in steps):
             for at in step.changed:
-                added = taken_out(step.after[at], step.before[at])
-                if records := {x for x in added if is_record(x) or isinstance(x, tuple)}:
-                    found.setdefault(self._names[at], set()).update(records)
-        return found
+                found[self._names[at]] |= taken_out(step.after[at], step.before[at])
+        return {name: sorted(values, key=repr) for name, values in found.items()}
 
+    # -- the messages ------------------------------------------------------------------------------
 
-def taken_out(before: Value, after: Value) -> set[Value]:
-    """The messages that a step takes out of a set, a sequence, a bag, or one for each node."""
-    return set(Counter(_contents(before)) - Counter(_contents(after)))
+    def _taken(self, step: SampledStep, variables: Iterable[str]) -> set[Value]:
+        places = map(self._names.index, variables)
+        return {x for at in places for x in taken_out(step.before[at], step.after[at])}
 
+    @cached_property
+    def _sufficient(self) -> dict[str, list[list[Value] | None]]:
+        """For some steps of each action, the messages of which each alone enables it."""
+        return {
+            action: [self._needs.sufficient(step, awaited) for step in some(self._steps[action])]
+            for action, awaited in self.awaited.items()
+        }
 
-def _contents(value: Value) -> Iterator[Value]:
-    if isinstance(value, Mapping):
-        for key, part in value.items():
-            is_bag = is_record(key) and type(part) is int
-            yield from [key] * part if is_bag else _contents(part)
-    elif isinstance(value, frozenset | tuple):
-        yield from value
+    def _refused(self, action: str, guards: frozenset[Guard]) -> Iterator[Label]:
+        """Yield steps whose waiting refuses a message for its content, which nobody else takes."""
+        awaited = self.awaited[action]
+        others = (x for x in self.awaited if x != action and self._is_receiver(x))
+        taken = {m for x in others for messages in self._sufficient[x] for m in messages or ()}
+        left = [message for name in awaited for message in self._sent[name] if message not in taken]
+        for step, messages in zip(some(self._steps[action]), self._sufficient[action], strict=True):
+            for own in (messages or [])[:1]:
+                alike = islice((x for x in left if differs_in_content(own, x, step.label)), _ALIKE)
+                trials = (self._needs.exchanged(step, awaited, own, other) for other in alike)
+                yield from (trial[1] for trial in trials if self._is_refused(*trial, guards))
 
+    def _is_refused(self, state: State, label: Label, guards: frozenset[Guard]) -> bool:
+        """True if one of the waiting guards is false, or one on a message that is not named."""
+        false = self.trials.false(state, label)
+        if false is None or not guards.isdisjoint(false):
+            return True
+        return not self._carriers(label.action) and any(guard.is_drawn for guard in false)
 
-def _is_routed(value: Value) -> bool:
-    return any(name in ROUTING_FIELDS for name, _ in record_fields(value))
-
-
-def _message(label: Label) -> Value:
-    """The record among a step's arguments or, in a delivery, the last of them."""
-    record = message_of(label)
-    if record is None and label.kind is Kind.DELIVER and label.parameters:
-        return label.parameters[-1][1]
-    return record
-
-
-def _listed(names: Iterable[str]) -> str:
-    return ", ".join(sorted(names))
+    def _is_receiver(self, action: str) -> bool:
+        return self._steps[action][0].label.kind in (Kind.DELIVER, Kind.INTERNAL)

@@ -4,6 +4,7 @@
 
 import asyncio
 from dataclasses import dataclass
+from typing import NamedTuple
 
 import pytest
 
@@ -23,6 +24,7 @@ from quorate.language import (
 )
 from quorate.support.errors import UsageError
 
+from .test_guard_networks import Obedient
 from .test_guards import Server, doubts, run, variant, verdicts, with_guards
 
 __all__ = ["with_guards"]
@@ -94,7 +96,7 @@ def test_a_set_that_has_the_argument_of_a_delivery_is_not_its_network():
 
 @dataclass(frozen=True)
 class Ack:
-    voter: Node
+    sender: Node
 
 
 class Quorum(Spec):
@@ -247,19 +249,12 @@ class Primary(Server):
         self.is_unmirrored = True
 
 
-def test_a_guard_that_another_node_is_up_is_a_doubt():
-    result = run(Primary, Mirrors, {})
-    assert verdicts(result) == {"write: self.backup_up": "undecided"}
-    assert "another node" in reasons(result)["write: self.backup_up"]
-
-
 @pytest.mark.parametrize(
     ("session", "verdict"),
     [(Primary, "undecided"), (variant(Primary, write_alone=lambda self: None), "kept")],
 )
-def test_it_is_tested_once_the_adapter_says_which_node_acts(session, verdict):
-    result = run(session, Mirrors, {}, trusted=("write: self.primary_up",))
-    assert verdicts(result)["write: self.backup_up"] == verdict
+def test_a_guard_that_a_node_is_up_is_tested_if_a_claim_needs_it(session, verdict):
+    assert verdicts(run(session, Mirrors, {})) == {"write: self.backup_up": verdict}
 
 
 class Upload(Spec):
@@ -302,3 +297,50 @@ def test_the_actions_beside_a_process_have_their_guards_tested(is_careless, verd
     result = run(session, Upload, {}, control=Control.SCHEDULED)
     assert verdicts(result) == {"publish: self.is_stored": verdict}
     assert all(group.trace.meta.processes for group in result.groups)
+
+
+class Token(NamedTuple):
+    is_valid: bool
+
+
+class Ring(Spec):
+    nodes: Nodes
+    network: set[Token] = {Token(is_valid=True)}
+    holders: set[Node] = set()
+
+    @deliver
+    def take(self, node: Node) -> None:
+        require(Token(is_valid=True) in self.network)
+        self.network.clear()
+        self.holders.add(node)
+
+    @invariant
+    def exclusive(self) -> bool:
+        return len(self.holders) <= 1
+
+
+class Slot(Spec):
+    nodes: Nodes
+    wire: Token | None = None
+    holders: set[Node] = set()
+
+    @action
+    def send(self) -> None:
+        self.wire = None if self.holders else Token(is_valid=True)
+
+    @deliver
+    def take(self, node: Node) -> None:
+        require(self.wire is not None)
+        self.wire = None
+        self.holders.add(node)
+
+    @invariant
+    def exclusive(self) -> bool:
+        return len(self.holders) <= 1
+
+
+@pytest.mark.parametrize("spec", [Ring, Slot])
+def test_a_token_is_not_delivered_twice_and_its_guard_is_listed(spec):
+    session = variant(Obedient, apply=lambda self, label, _, after: vars(self).update(state=after))
+    (guard,) = run(lambda: session([]), spec, {"nodes": 2}).guards
+    assert (guard.action, guard.verdict.value) == ("take", "waiting")

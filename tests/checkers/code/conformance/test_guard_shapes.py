@@ -284,6 +284,7 @@ Init == approved = {} /\ done = {} /\ NETWORK = {}
 approve(j) == /\ approved' = approved \cup {j} /\ UNCHANGED done
               /\ NETWORK' = NETWORK \cup {[type |-> "go", job |-> j]}
 Do(j) == done' = done \cup {j} /\ UNCHANGED <<approved, NETWORK>>
+Rest == UNCHANGED <<approved, NETWORK>>
 work(j) == BODY
 Next == \E j \in 0..1: approve(j) \/ work(j)
 Inv == done \subseteq approved
@@ -297,6 +298,7 @@ Inv == done \subseteq approved
         ("msgs", r"IF j \in approved THEN Do(j) ELSE FALSE", "missing"),
         ("msgs", r"IF j \notin approved THEN FALSE ELSE Do(j)", "missing"),
         ("msgs", r"Do(j) /\ done' \subseteq approved", "missing"),
+        ("msgs", r"done' \in {done \cup {x}: x \in approved \cap {j}} /\ Rest", "missing"),
         ("msgs", r"""(\E m \in msgs: m.type = "go" /\ j \in approved) /\ Do(j)""", "missing"),
         ("msgs", r"""(\E m \in msgs: m.type = "go" /\ m.job = j) /\ Do(j)""", None),
         ("msgs", r"""IF [type |-> "go", job |-> j] \notin msgs THEN FALSE ELSE Do(j)""", None),

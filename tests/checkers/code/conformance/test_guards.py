@@ -118,7 +118,8 @@ def run(session, spec=Journal, parameters=None, *, strict=True, **attributes):
 
 
 def verdicts(result):
-    return {guard.name: guard.verdict.value for guard in result.guards}
+    tested = (guard for guard in result.guards if guard.verdict.value != "waiting")
+    return {guard.name: guard.verdict.value for guard in tested}
 
 
 def doubts(result):

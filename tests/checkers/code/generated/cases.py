@@ -114,11 +114,13 @@ class Case:
         return not self.truth.is_harmful and is_atomic(self._machine(self.mutations))
 
     def has(self, flaw: Mutation, run: Run) -> bool:
-        """True if the code has a flaw, and the flaw changes what it does along a run."""
+        """True if the code has a flaw that shows along a run, or does there what the flaw does."""
         others = [
             m for m in self.mutations if (m.step, m.old, m.new) != (flaw.step, flaw.old, None)
         ]
-        return self._along(self.mutations, run) != self._along(others, run)
+        done = self._along(self.mutations, run)
+        is_alike = done == self._along([flaw], run) != self._along((), run)
+        return is_alike or done != self._along(others, run)
 
     def is_right_along(self, run: Run) -> bool:
         """Harmless code may still take a flawed step of a trace, and a replay may then say so."""

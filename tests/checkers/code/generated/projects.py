@@ -190,7 +190,8 @@ def _manifest(subject: Subject) -> str:
     spec = f"{name}.tla" if subject.is_module else f"{name}:Generated"
     lines = ["[model]", f'name = "{name}"', f'spec = "{spec}"', 'title = "A generated design"']
     if subject.is_module:
-        kinds = [step for step in design.steps if step.kind != "action"]
+        unmarked = ("action", "deliver") if subject.seed % 4 > 1 else ("action",)
+        kinds = [step for step in design.steps if step.kind not in unmarked]
         lines += ["", "[kinds]", *(f'{step.name} = "{step.kind}"' for step in kinds)]
         sizes = []
         switches = [f'cfg = "{FLAW}.cfg"']

@@ -26,7 +26,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.tests.imports import forgetting
 
 from .cases import Case
-from .designs import Mutation, mutated
+from .designs import Mistake, Mutation, mutated
 from .drawing import Subject
 from .projects import IMPLEMENTATION, model_name, write_code, write_spec
 from .search import Move, Run
@@ -34,6 +34,7 @@ from .specs import FLAW
 
 _TRACE_DIR = Path("quorate-traces")
 _ABOUT_TIME = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
+_OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
 
 # The truth is about one instance, and right code may be wrong in a larger one. So a campaign first
 # does little work, and all in that instance. The rules are about the default amounts, which harmful
@@ -177,6 +178,8 @@ def _campaign_breaches(
     is_right = case.is_right and all(case.is_right_along(trace.run) for trace in traces)
     if ending is Ending.ERROR or (ending is Ending.FAILED and is_right):
         yield _breach(2, case.command, ending, said)
+    elif is_right and "THE CODE BREAKS A CLAIM" in said:
+        yield Breach(2, case.command, "right code is said to break a claim", said)
 
 
 def _breach(rule: int, command: str, ending: Ending, said: str) -> Breach:
@@ -204,6 +207,8 @@ def _names_a_culprit(case: Case, result: api.Result) -> bool:
     general = [*_ABOUT_TIME]
     if not case.changes_hidden_state:  # That doubt names steps for another reason.
         general.append(OmissionKind.HIDDEN_STATE)
+    if not any(mutation.mistake in _OF_RESULTS for mutation in case.mutations):
+        general.append(OmissionKind.UNCOMPARED_RESULT)
     doubts = [doubt for doubt in result.doubts if doubt.kind not in general]
     words = {word for doubt in doubts for word in re.findall(r"\w+", str(doubt))}
     return bool(words & case.culprits)
