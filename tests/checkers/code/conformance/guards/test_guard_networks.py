@@ -129,7 +129,9 @@ def test_a_vote_against_is_not_counted_in_silence(shape, kinds, tmp_path):
     assert found - {"waiting"} == {SHAPES[shape][-1]}
 
 
-@pytest.mark.parametrize(("shape", "is_doubted"), [("bag", False), ("queues", True), ("tuples", True)])
+@pytest.mark.parametrize(
+    ("shape", "is_doubted"), [("bag", False), ("queues", True), ("tuples", True)]
+)
 def test_beyond_asks_for_no_vote_that_was_not_cast(shape, is_doubted, tmp_path):
     result = conformed(tmp_path, shape, 'Receive = "deliver"', stages=["transitions"], beyond=True)
     assert result.status is api.Status.HOLDS
