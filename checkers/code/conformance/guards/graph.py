@@ -79,6 +79,11 @@ class Edge:
     is_closed: bool = False
 
     @property
+    def reaction(self) -> Reaction | None:
+        """The code's latest reaction, if it has been asked."""
+        return None if self.seen is None else self.seen.reaction
+
+    @property
     def end(self) -> int | None:
         """The state that the code is expected to reach."""
         return self.target if self.seen is None else self.seen.target

@@ -11,10 +11,8 @@
 from __future__ import annotations
 
 import random
-from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from itertools import chain, zip_longest
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
@@ -27,18 +25,16 @@ from quorate.language.guards import Guard
 from quorate.language.observable import unguarded
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 
 from ..engine import ConformanceOptions
-from ..result import DivergenceGroup
-from ..tested_guards import GuardVerdict, TestedGuard
 from ..timeouts import StopReason, run_with_timeouts
 from .asking import GuardDriver, StepCount
-from .findings import assumed_guards, finding_of, waiting_guards
-from .graph import ASSERTION, Counterexample, Edge, Reaction, UnguardedGraph
+from .graph import Counterexample, Edge, Reaction, UnguardedGraph
 from .needed import LEAST_STATES, GuardNeeds
+from .record import GuardCoverage, GuardRecord
 from .rule import GuardRule
 
 _STEPS_PER_STATE = 8
@@ -50,17 +46,6 @@ _WALK = 8  # allowed steps of each such run
 _LONGEST = 30  # steps outside the design, of a run that is explored
 _ROUNDS = 200  # counterexamples along which the code is led
 _HANGS = 2  # calls that do not return, after which the stage ends
-
-
-@dataclass(frozen=True)
-class GuardCoverage:
-    """The guards of an instance, the findings, and what was left out. `steps` is the cost."""
-
-    guards: tuple[TestedGuard, ...] = ()
-    findings: tuple[DivergenceGroup, ...] = ()
-    omissions: tuple[Omission, ...] = ()
-    steps: int = 0
-    is_late: bool = False
 
 
 def check_guards(
@@ -83,17 +68,19 @@ def check_guards(
         return GuardCoverage()
     states = max(steps // _STEPS_PER_STATE, LEAST_STATES)
     needs = GuardNeeds.of(graph, states, Deadline(deadline.remaining / 2))
-    tester = _GuardTester(graph, needs, states, adapter, options, StepCount(steps))
+    record = GuardRecord(graph, needs)
+    done = StepCount(steps)
+    tester = _GuardTester(graph, record, states, adapter, options, done)
     with outside.recording(), strict_awaiting(adapter):  # A forbidden step may well block.
         tester.drive(deadline)
-    return tester.coverage()
+    return record.coverage(done.steps)
 
 
 class _GuardTester:
     def __init__(
         self,
         graph: UnguardedGraph,
-        needs: GuardNeeds,
+        record: GuardRecord,
         states: int,
         adapter: Adapter,
         options: ConformanceOptions,
@@ -105,22 +92,11 @@ class _GuardTester:
         self._options = options
         self._done = done
         self._states = states
-        self._needed = needs.needed
-        self._unneeded = needs.unneeded
-        self._withheld = needs.withheld
-        self._missing: dict[Guard, str] = {}
-        self._undecided: dict[Guard, str] = {}
-        self._failed: dict[Guard, str] = {}
-        self._lacked: dict[Guard, None] = {}
-        self._refusals = Counter[Guard]()
-        self._findings: list[DivergenceGroup] = []
+        self._record = record
+        self._needed = record.needs.needed
+        self._unneeded = record.needs.unneeded
         self._blocking: set[str] = set()
         self._rounds = 0
-        self._is_late = needs.is_late
-        self._is_sample = not graph.is_whole
-        self._is_followed = False
-
-    # -- on the code -------------------------------------------------------------------------------
 
     def drive(self, deadline: Deadline) -> None:
         """Ask the code. An action whose call does not return is not asked for again."""
@@ -151,20 +127,20 @@ class _GuardTester:
             for guard in driver.aftereffects.keys() & self._needed.keys():
                 claim = driver.aftereffects[guard]
                 why = f"the code refuses the step, but {claim} breaks later in the same session"
-                self._undecided.setdefault(guard, why)
+                self._record.undecided.setdefault(guard, why)
             if ended is StopReason.INTERRUPTED:
                 raise KeyboardInterrupt
-            self._is_late |= ended is StopReason.LATE
+            self._record.is_late |= ended is StopReason.LATE
             if ended is not StopReason.STUCK:
                 return
             self._note_hang(driver, f"did not return within {counted(patience, 'second')}")
-        self._is_sample = True
+        self._record.is_sample = True
 
     def _note_hang(self, driver: GuardDriver, what: str) -> None:
         steps = [*driver.path, *filter(None, [driver.asked])]
         for edge in [edge for edge in steps if edge.dropped][-1:]:
             self._blocking.add(edge.label.action)
-        self._leave_undecided(steps, f"{driver.calls.doing} {what}")
+        self._record.leave_undecided(steps, f"{driver.calls.doing} {what}")
 
     def _lead_to_needed(self, driver: GuardDriver) -> None:
         for counterexample in self._needed.values():
@@ -185,7 +161,7 @@ class _GuardTester:
                 budget = min(budget, _UNNEEDED_STEPS)
             budget -= 1 if edge.source in chosen else 1 + len(runs[edge.source])
             if budget < 0:
-                self._is_sample = True
+                self._record.is_sample = True
                 break
             chosen.setdefault(edge.source, []).append(edge)
         # In this order, a run often continues the one before it.
@@ -218,7 +194,7 @@ class _GuardTester:
     def _ask_outside(self, driver: GuardDriver) -> None:
         """Explore the code's states outside the design, where no other stage has compared it."""
         graph = self._graph
-        if self._unneeded.issuperset(self._lacked):
+        if self._unneeded.issuperset(self._record.lacked):
             self._done.most = min(self._done.most, self._done.steps + 2 * _UNNEEDED_STEPS)
         came: dict[int, Edge] = {}
         waiting = [edge for edge in graph.forbidden if edge.seen is not None]
@@ -241,7 +217,7 @@ class _GuardTester:
             later = [x for x in graph.edges(end) if not self._unsent(driver, [*run, x])]
             self._ask_all(driver, run, [x for x in later if x.seen is None])
             waiting += later
-        self._is_followed = True
+        self._record.is_followed = True
 
     def _go_on_after_refusals(self, driver: GuardDriver) -> None:
         """Take random runs of the design, and ask on the way for steps that were refused."""
@@ -278,7 +254,7 @@ class _GuardTester:
             state = step.target
 
     def _is_kept(self, edge: Edge) -> bool:
-        return _reaction(edge) is Reaction.REFUSED and self._is_open(edge)
+        return edge.reaction is Reaction.REFUSED and self._is_open(edge)
 
     def _ask_all(self, driver: GuardDriver, run: list[Edge], edges: Sequence[Edge]) -> None:
         """Ask for some steps out of the state at the end of a run."""
@@ -286,12 +262,12 @@ class _GuardTester:
             if not all(map(self._is_open, (*run, edge))):
                 continue
             if self._done.steps >= self._done.most:
-                self._is_sample = True
+                self._record.is_sample = True
                 return
             if self._left_at(driver, [*run, edge], run) is not None:
                 return
             driver.ask(edge)
-            self._note([*run, edge])
+            self._record.note([*run, edge])
 
     def _lead(self, driver: GuardDriver, counterexample: Counterexample) -> None:
         """Take a new session along a counterexample, for as long as it follows."""
@@ -301,7 +277,7 @@ class _GuardTester:
             run = edges[: at + 1]
             if why := self._obstacle(driver, run):
                 edge.is_closed = True
-                self._leave_undecided(run, why)
+                self._record.leave_undecided(run, why)
                 return
             if self._left_at(driver, run, run[:-1]) is not None:
                 edges[-1].is_closed = True
@@ -311,13 +287,13 @@ class _GuardTester:
             earlier = edge.seen
             expected = edge.end
             seen = driver.ask(edge)
-            self._note(run, is_new=earlier is None)
+            self._record.note(run, is_new=earlier is None)
             if earlier is not None and earlier.broken and not seen.broken:
                 why = f"{earlier.broken.name} broke in only one of two runs"
-                self._leave_undecided(run, why)
+                self._record.leave_undecided(run, why)
             if seen.broken is not None:
                 edge.is_closed = True
-                self._judge(run)
+                self._record.judge(run)
                 return
             if seen.target is None or seen.target != expected:
                 return
@@ -329,11 +305,13 @@ class _GuardTester:
             left = driver.follow(whole[0].source, run)
         except (ReplayStopped, UsageError) as error:
             driver.close()
-            self._note_failure(whole, f"the session does not start: {error}")
+            self._record.note_failure(whole, f"the session does not start: {error}")
             return whole[0]
         if left is not None:
             driver.close()
-            self._note_failure(whole, f"on the way there, it differs at {step_text(left.label)}")
+            self._record.note_failure(
+                whole, f"on the way there, it differs at {step_text(left.label)}"
+            )
         return left
 
     def _obstacle(self, driver: GuardDriver, run: list[Edge]) -> str:
@@ -361,158 +339,26 @@ class _GuardTester:
             return network.lacks_message(last.label, graph.states[fork])
         return any(graph.named(fork)[name] != graph.named(last.source)[name] for name in hidden)
 
-    def _note(self, run: list[Edge], *, is_new: bool = True) -> None:
-        """Take note of the reaction to the last step of a run."""
-        edge = run[-1]
-        assert edge.seen is not None
-        match edge.seen.reaction:
-            case Reaction.REFUSED if is_new:
-                self._refusals.update(edge.dropped)
-            case Reaction.TAKEN | Reaction.UNSEEN:
-                self._lacked |= dict.fromkeys(sorted(edge.dropped, key=_in_order))
-            case Reaction.FAILED:
-                self._note_failure(run, edge.seen.because)
-
-    def _note_failure(self, run: list[Edge], why: str) -> None:
-        for guard in _guards_of(run):
-            self._failed.setdefault(guard, why)
-
-    def _judge(self, run: list[Edge]) -> None:
-        """Judge a run at whose end a claim seems to be false in the code's state."""
-        seen = run[-1].seen
-        assert seen is not None
-        assert seen.broken is not None
-        claim, hidden, raises = seen.broken
-        is_guessed = any(_reaction(edge) is Reaction.UNSEEN for edge in run)
-        if claim == ASSERTION:
-            self._leave_undecided(run, "the code takes the step, and an assertion fails")
-        elif raises:
-            self._leave_undecided(run, f"the code takes the step, and {claim} then raises an error")
-        elif hidden:
-            why = f"{claim} may be broken, but the adapter does not show {', '.join(hidden)}"
-            self._leave_undecided(run, why)
-        elif is_guessed and self._graph.rule.assumptions.entries:
-            self._leave_undecided(
-                run, f"{claim} breaks, unless a hidden variable rules the run out"
-            )
-        elif reason := self._uncertainty(run):
-            self._leave_undecided(run, f"the code takes the step and breaks {claim}, but {reason}")
-        else:
-            self._findings.append(finding_of(self._graph, self._instance, run))
-            self._missing |= dict.fromkeys(_guards_of(run), claim)
-
-    def _uncertainty(self, run: list[Edge]) -> str:
-        """The reason, if there is one, why the code may never meet a run outside the test."""
-        graph = self._graph
-        if any(edge.dropped and graph.alternatives(edge) for edge in run):
-            return "the adapter may have forced a choice that the code would not make"
-        return next(filter(None, map(graph.rule.uncertainty, _guards_of(run))), "")
-
-    def _leave_undecided(self, run: list[Edge], why: str) -> None:
-        for guard in _guards_of(run):
-            self._undecided.setdefault(guard, why)
-
     def _is_open(self, edge: Edge) -> bool:
         """False for a forbidden step that need not be asked for any more."""
         is_blocking = bool(edge.dropped) and edge.label.action in self._blocking
-        return not is_blocking and self._missing.keys().isdisjoint(edge.dropped)
+        return not is_blocking and self._record.missing.keys().isdisjoint(edge.dropped)
 
     def _leaves_bounds(self, edge: Edge) -> bool:
         """True for a step beyond a mere bound. Larger instances are the work of another stage."""
         return any(map(self._graph.rule.is_bound, edge.dropped & self._unneeded))
 
     def _was_taken(self, edge: Edge) -> bool:
-        return _reaction(edge) is Reaction.TAKEN and self._may_be_taken(edge)
+        return edge.reaction is Reaction.TAKEN and self._may_be_taken(edge)
 
     def _may_be_taken(self, edge: Edge) -> bool:
-        if edge.is_withheld or not (edge.dropped <= self._lacked.keys() and self._is_open(edge)):
+        if edge.is_withheld or not (
+            edge.dropped <= self._record.lacked.keys() and self._is_open(edge)
+        ):
             return False
-        is_settled = edge.dropped <= self._undecided.keys()
-        return not self._leaves_bounds(edge) and (
-            _reaction(edge) is Reaction.TAKEN or not is_settled
-        )
-
-    # -- the result --------------------------------------------------------------------------------
-
-    def coverage(self) -> GuardCoverage:
-        """The verdict on each guard that is needed, or that the code may lack to its harm."""
-        graph = self._graph
-        for guard in self._withheld:
-            self._undecided[guard] = f"the code was not asked, since {graph.rule.doubt(guard)}"
-        every = {*self._needed, *self._missing, *self._undecided, *self._unfollowed()}
-        guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
-        waiting = sorted(graph.rule.waiting - every, key=_in_order)
-        omissions = list(self._limits())
-        return GuardCoverage(
-            guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
-            findings=tuple(self._findings),
-            omissions=tuple(omissions),
-            steps=self._done.steps,
-            is_late=self._is_late,
-        )
-
-    def _unfollowed(self) -> list[Guard]:
-        """The guards that the code lacks, if not all that can come of it is known."""
-        lacked = [guard for guard in self._lacked if not self._graph.rule.is_bound(guard)]
-        failed = [guard for guard in self._failed if guard not in self._unneeded]
-        if self._is_followed or self._is_late:
-            return [guard for guard in lacked if guard in failed]
-        return [guard for guard in lacked if guard not in self._unneeded]
-
-    def _tested(self, guard: Guard) -> TestedGuard:
-        needed = self._needed.get(guard)
-        withheld = self._withheld.get(guard, "")
-        because = ""
-        if guard in self._missing:
-            verdict = GuardVerdict.MISSING
-        elif because := self._undecided.get(guard) or self._failed.get(guard, ""):
-            verdict = GuardVerdict.UNDECIDED
-        elif guard in self._lacked and self._is_followed:
-            verdict = GuardVerdict.HARMLESS
-        elif guard in self._lacked:
-            verdict = GuardVerdict.UNDECIDED
-            because = "the code takes the step without it, and not all that follows was tried"
-        elif self._refusals[guard]:
-            verdict = GuardVerdict.KEPT
-        elif self._is_late:
-            verdict = GuardVerdict.UNTRIED
-        else:
-            verdict = GuardVerdict.UNDECIDED
-            because = "the code was not asked for the step"
-        return TestedGuard(
-            action=guard.action,
-            condition=guard.text,
-            verdict=verdict,
-            claim=self._missing.get(guard) or (needed.claim if needed else withheld),
-            place=guard.place,
-            refusals=self._refusals[guard],
-            because=because,
-        )
-
-    def _limits(self) -> Iterator[Omission]:
-        rule = self._graph.rule
-        if self._is_sample:
-            yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
-        awaited = (x.reads & rule.network.receipt(x.action).variables for x in rule.waiting)
-        yield from OmissionKind.NETWORK_GUARD.each(sorted(set[str]().union(*awaited)))
-        yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
-        for guard in self._lacked:
-            is_listed = guard in self._needed or guard in self._missing or guard in self._undecided
-            if not is_listed:
-                yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
-
-
-def _reaction(edge: Edge) -> Reaction | None:
-    return None if edge.seen is None else edge.seen.reaction
+        is_settled = edge.dropped <= self._record.undecided.keys()
+        return not self._leaves_bounds(edge) and (edge.reaction is Reaction.TAKEN or not is_settled)
 
 
 def _forbidden(counterexample: Counterexample) -> list[Edge]:
     return [edge for edge in counterexample.edges if edge.dropped]
-
-
-def _guards_of(run: list[Edge]) -> list[Guard]:
-    return [guard for edge in run for guard in sorted(edge.dropped, key=_in_order)]
-
-
-def _in_order(guard: Guard) -> tuple[str, int, str, str]:
-    return guard.place.file, guard.place.line, guard.action, guard.text
