@@ -288,7 +288,7 @@ class _SizeGeneralizer:
         changed = {
             f.name: self._same(getattr(one, f.name), [getattr(o, f.name) for o in others], span)
             for f in dataclasses.fields(one)
-            if f.name not in ("span", "beyond")
+            if f.name not in ("span", "beyond", "level")
         }
         return dataclasses.replace(one, **changed)
 
