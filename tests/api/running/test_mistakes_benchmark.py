@@ -13,7 +13,7 @@ def _changed(name: str) -> set[tuple[str, int]]:
 
 def test_a_gap_counts_only_in_a_pure_deletion():
     assert _changed("chain/mistakes/ack_before_write") == {("replica.py", 85)}
-    assert _changed("kafka/mistakes/off_by_one") == {("specs/broker.py", 105)}
+    assert _changed("kafka/mistakes/off_by_one") == {("specs/broker.py", 122)}
     assert _changed("election/mistakes/vote_not_saved") == {("server.py", 44), ("server.py", 45)}
 
 
