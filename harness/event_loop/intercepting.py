@@ -300,7 +300,9 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
     ]
     tuples = [holder for holder in holders if type(holder) is tuple]
     was_held = False
-    for holder in (*holders, *_referrers(tuples)):
+    # Not within the display below: the list that builds it would be found, and come to hold itself.
+    outer_holders = _referrers(tuples)
+    for holder in (*holders, *outer_holders):
         replaced = []
         for value, put in [*_contents(holder)]:
             if type(value) is tuple and any(id(item) in new for item in value):

@@ -1,5 +1,7 @@
 """An interception leaves the standard library and the program as it has found it."""
 
+import gc
+import os
 import queue
 import threading
 
@@ -22,3 +24,18 @@ def test_a_table_of_locks_is_as_before_but_for_what_the_program_changed():
         assert set(map(id, table.values())).isdisjoint(wanted.values())
         del table[0]
     assert {key: id(lock) for key, lock in table.items()} == wanted
+
+
+def test_an_interception_leaves_nothing_that_the_next_has_to_look_through():
+    def holders():
+        with intercepting():
+            pass
+        was_frozen = gc.get_freeze_count()
+        gc.unfreeze()
+        count = len(gc.get_referrers(os.kill))
+        if was_frozen:
+            gc.freeze()
+        return count
+
+    first = holders()
+    assert holders() <= first
