@@ -80,6 +80,8 @@ class _Imported:
 
 
 _imported: dict[str, _Imported] = {}
+_libraries: dict[str, ModuleType] = {}
+"""The modules that are not the user's. After a fork, each look into one would copy its pages."""
 _added_folders: set[str] = set()
 """The entries of `sys.path` that calls have added."""
 
@@ -405,13 +407,19 @@ def _record_modules(*, by_caller: bool) -> None:
     kept: dict[str, _Imported] = {}
     _imported.clear()
     for name, module in sys.modules.copy().items():
+        if _libraries.get(name) is module:
+            continue
         spec = vars(module).get("__spec__") if type(module) is ModuleType else None
-        if spec is None or spec.name != name or name.startswith("quorate."):
+        if spec is None or spec.name != name:
             continue
         if name in earlier and earlier[name].spec is spec:
             _imported[name] = kept[name] = earlier.pop(name)
+        elif name.startswith("quorate."):
+            _libraries[name] = module
         elif str(spec.origin).endswith(".py") and is_own(spec.origin):
             _imported[name] = _first_seen(module, spec, by_caller=by_caller)
+        elif spec.origin is not None:  # A namespace package may get an `__init__.py` by a reload.
+            _libraries[name] = module
     if by_caller:  # A reload leaves the old code in the modules that have imported it.
         reloaded = {name for name, record in earlier.items() if record.is_edited}
         for name in _with_importers(reloaded, kept) - reloaded:

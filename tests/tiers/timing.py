@@ -1,7 +1,7 @@
 """A plugin of pytest that appends a line of JSON to `--journal FILE` for each file that has run.
 
 Seconds are processor time, with that of all child processes that have ended. A server that lives
-as long as the pytest does is counted in the totals of a run, but for no file.
+as long as the pytest does is counted for its last file.
 """
 
 import json
