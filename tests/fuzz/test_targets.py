@@ -6,10 +6,11 @@ from random import Random
 
 import pytest
 
+from quorate.tests.depth import by_depth
 from quorate.tests.fuzz.mutations import mutated
 from quorate.tests.fuzz.targets import TARGETS
 
-TEXTS = 250
+TEXTS = by_depth(100, 250)
 """The same ones each time."""
 
 

@@ -109,7 +109,7 @@ def explained_states(history):
 def test_it_agrees_with_a_brute_force_search(make):
     judge = Judge(observable(make(Account)))
     verdicts = []
-    for seed in range(by_depth(300, 5000)):
+    for seed in range(by_depth(80, 5000)):
         history = drawn(Random(seed))
         right = set(explained_states(history))
         for state in ((balance, cached) for balance in range(7) for cached in (0, balance)):

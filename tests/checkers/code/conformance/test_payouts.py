@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.servers.fixtures import database
 
 __all__ = ["database", "own_imports", "quorate"]
@@ -40,7 +40,7 @@ def test_only_the_right_code_passes(quorate, database, monkeypatch, mistake, has
     for patch in PROJECT.glob(f"mistakes/{mistake}-*.patch"):
         subprocess.run(["patch", "-sp1", "-i", patch], check=True)
     if has_one_relay:
-        ran = quorate("ci")
+        ran = quorate("ci", *by_depth(["--stages", "overlaps"], []))
     else:  # With more rows than a batch, a second relay overtakes the first. The spec forbids that.
         adapter = Path("adapter.py")
         adapter.write_text(adapter.read_text().replace("Lock()", "Semaphore(9)"))
