@@ -18,6 +18,8 @@ from quorate.tests.tiers.jobs import pytest_job, run_jobs, workers
 PARTS = (
     "implementations integrations invariants models corpus api/catalog",
     "api",
+    "api/functions",
+    "api/judging",
     "runtime support",
     "checkers/code/interleaving",
     "language",
@@ -103,7 +105,10 @@ def main(arguments):
         parser.error(f"--record is for whole files, and takes no options of pytest: {options[0]}")
     files = durations.files_of_tests(ROOT)
     seconds = durations.estimates(files, durations.read(durations.SHALLOW))
-    jobs = jobs_for(INTERPRETER if given.interpreter else PARTS, seconds, options, workers())
+    if given.interpreter:  # CI runs these beside all others, so a cut would gain nothing.
+        jobs = jobs_for(INTERPRETER, seconds, options, 1)
+    else:
+        jobs = jobs_for(PARTS, seconds, options, workers())
     with TemporaryDirectory() as folder:
         journal = (given.journal or Path(folder, "journal.jsonl")).absolute()
         journal.write_bytes(b"")
