@@ -10,8 +10,8 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.language.values.tla import TlaSequence
-from quorate.traces.differences import FieldDiff, state_differences
-from quorate.traces.formatting import show
+from quorate.traces.differences import FieldDiff, parts_of, state_differences
+from quorate.traces.formatting import record_fields, show
 from quorate.traces.partial_states import Named
 
 from ..adapter import TornStep
@@ -94,10 +94,18 @@ def only_discards(
     if len(changed) != 1 or changed[0] in claimed:
         return False
     network = before[changed[0]]
-    messages = (value for _, value in label.parameters if holds_message(network, value))
+    arguments = [value for _, value in label.parameters]
+    messages = [value for value in arguments if holds_message(network, value)]
+    if not messages and assumptions.may_hold_messages(changed[0]):
+        messages = [part for part in parts_of(network) if _names_any(part, arguments)]
     is_delivery = label.kind is Kind.DELIVER or assumptions.may_hold_messages(changed[0])
     rests = ({changed[0]: _without(network, message)} for message in messages if is_delivery)
     return any(not state_differences(rest, {changed[0]: shown[changed[0]]}) for rest in rests)
+
+
+def _names_any(message: Value, arguments: list[Value]) -> bool:
+    """True for a record that has one of a step's arguments in a field."""
+    return any(value in arguments for _, value in record_fields(message))
 
 
 def _without(network: Value, message: Value) -> Value:
