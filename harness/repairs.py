@@ -108,9 +108,8 @@ class RepairTester:
         for number, (stored, label) in enumerate(zip(trace.states, labels, strict=False), start=1):
             state = state_like(semantics, stored)
             if state is not None and not semantics.outcomes(state, label):
-                found.append(
-                    _RefusedStep(number, label, stored, self._trials.false(stored, label) or ())
-                )
+                guards = self._trials.false(stored, label) or ()
+                found.append(_RefusedStep(number, label, stored, guards))
         return found
 
     @cached_property

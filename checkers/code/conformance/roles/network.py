@@ -109,25 +109,26 @@ class _ReceiptFinder:
         emptied = ((self.trials.emptied(step.before, awaited), step.label) for step in some(steps))
         false = (guard for trial in emptied for guard in self.trials.false(*trial) or ())
         guards = frozenset(guard for guard in false if guard.reads & awaited)
-        refused = tuple(
-            dict.fromkeys(self._refused(action, guards) if self._certain[action] else ())
-        )
+        refused: tuple[Label, ...] = ()
+        if self._certain[action]:
+            refused = tuple(dict.fromkeys(self._refused(action, guards)))
         return Receipt(
             variables=awaited,
             guards=guards,
             carriers=frozenset(map(self._names.index, self._carriers(action))),
             consumes=any(self._taken(step, awaited) for step in steps),
             refused=refused,
-            doubt=self._doubt(action, refused).format(", ".join(sorted(awaited))),
+            doubt=self._doubt(action, refused),
         )
 
     def _doubt(self, action: str, refused: Sequence[Label]) -> str:
+        names = ", ".join(sorted(self.awaited[action]))
         if not self._certain[action]:
-            return "it may wait for a message in {}"
+            return f"it may wait for a message in {names}"
         if [] in self._sufficient[action]:
-            return "it counts the messages in {}"
+            return f"it counts the messages in {names}"
         if refused:
-            return "it picks among the messages in {} by their content"
+            return f"it picks among the messages in {names} by their content"
         return ""
 
     def _carriers(self, action: str) -> frozenset[str]:

@@ -341,6 +341,13 @@ class Slot(Spec):
 
 @pytest.mark.parametrize("spec", [Ring, Slot])
 def test_a_token_is_not_delivered_twice_and_its_guard_is_listed(spec):
-    session = variant(Obedient, apply=lambda self, label, _, after: vars(self).update(state=after))
+    holders = []
+
+    def apply(self, label, before, after):
+        holders.append(len(after["holders"]))
+        self.state = after
+
+    session = variant(Obedient, apply=apply)
     (guard,) = run(lambda: session([]), spec, {"nodes": 2}).guards
+    assert max(holders) == 1
     assert (guard.action, guard.verdict.value) == ("take", "waiting")
