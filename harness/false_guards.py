@@ -5,18 +5,20 @@ A guard waits in some variables if it is false while they are empty, however it 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from functools import cached_property, lru_cache
 
+from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard, UnguardedSemantics
 from quorate.language.instance import Instance
 from quorate.language.observable import unguarded
-from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
+from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.formatting import is_record
 
 from .assumptions import Assumptions
 from .designs import state_like
+from .in_flight import without_messages
 from .lockstep.session_run import BY_ENVIRONMENT
 
 _KEPT = 1 << 14  # answers
@@ -67,6 +69,19 @@ class GuardTrials:
         start = next(x for x in self._semantics.initial_states() if not isinstance(x, Trap))
         return tuple(map(without_messages, start))
 
+    def lacks_message(self, assumptions: Assumptions, state: State, label: Label) -> bool:
+        """True if the spec refuses a step because something is not in the network."""
+        if assumptions.message_variables is None and not self.may_deliver(label):
+            return False
+        names = (variable.name for variable in self._instance.ir.variables)
+        network = list(filter(assumptions.may_hold_messages, names))
+        return any(self.waits(x, state, label, network) for x in self.false(state, label) or ())
+
+    def may_deliver(self, label: Label) -> bool:
+        """True for a delivery, a step with a message, and any step of a module that has no kind."""
+        has_no_kind = label.kind is Kind.INTERNAL and self._instance.spec is None
+        return label.kind is Kind.DELIVER or has_no_kind or bool(compound_arguments(label))
+
     def is_assumed(self, assumptions: Assumptions, state: State, label: Label) -> bool:
         """True if the spec refuses a step for a reason that is not up to the code."""
         if label.kind in BY_ENVIRONMENT or assumptions.covers(label.action, label.kind):
@@ -77,18 +92,7 @@ class GuardTrials:
         return not false or any(assumptions.covers(label.action, label.kind, x.text) for x in false)
 
 
-def without_messages(start: Value) -> Value:
-    """The first value of a variable, without what it has in its sets, bags and queues."""
-    if isinstance(start, frozenset | FrozenBag):
-        return type(start)()
-    if isinstance(start, FrozenMap):
-        parts = ((key, part) for key, part in start.items() if not is_counted(key, part))
-        return type(start)({key: without_messages(part) for key, part in parts})
-    if isinstance(start, tuple) and not is_record(start):
-        return type(start)(without_messages(part) for part in start if not is_record(part))
-    return start
-
-
-def is_counted(key: Value, part: Value) -> bool:
-    """True for the entry of a map that says how many copies of a message there are."""
-    return type(part) is int and (is_record(key) or isinstance(key, tuple | Mapping))
+def compound_arguments(label: Label) -> list[Value]:
+    """The arguments of a step that have the form of a message."""
+    values = (value for _, value in label.parameters)
+    return [value for value in values if is_record(value) or isinstance(value, tuple)]

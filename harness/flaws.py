@@ -53,6 +53,10 @@ STUCK = ("always_possible", "deadlock", *OF_RUNS)
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
+_UNSENT = (
+    "the flaw lets a step happen without the message that it waits for; if the code has no way "
+    "to know that, the flaw is one of its network"
+)
 _OF_RESULTS = OmissionKind.WRONG_RESULT, OmissionKind.UNCOMPARED_RESULT
 _MOST_DESIGNS = 8  # in which the whole trace is taken, if it has flaws that it does not need
 _MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
@@ -87,7 +91,20 @@ class FlawTester:
             findings = {name: self._of_flaw(trace, result, name, needed) for name in sorted(tested)}
             judged = _combined(judged, findings)
             spare = flaws - tested
-        return self._in_whole(trace, judged, spare, partial(self._is_allowed_by_flaw, trace))
+        judged = self._in_whole(trace, judged, spare, partial(self._is_allowed_by_flaw, trace))
+        return replace(judged, notes=(*judged.notes, *self._unsent(trace, judged)))
+
+    def _unsent(self, trace: Trace, judged: ReplayResult) -> list[str]:
+        """A note for code that is accused of a flaw by which a step needs no message."""
+        if judged.finding is None or judged.finding.evidence is not FlawEvidence.FLAWED:
+            return []
+        trials = GuardTrials(self.design(frozenset()))
+        assumptions = Assumptions.of(self.adapter)
+        steps = enumerate(zip(trace.states, trace.labels, strict=False), start=1)
+        for number, (state, label) in steps:
+            if trials.lacks_message(assumptions, state, label):
+                return [f"{_place(number, label)}, {_UNSENT}"]
+        return []
 
     def judged_after_repair(
         self,

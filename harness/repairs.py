@@ -20,14 +20,14 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import hides_anything, parts_of
-from quorate.traces.formatting import is_record, step_text
+from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Outcome, Trace, TraceMeta
 
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
 from .designs import compare, extended, is_cut, state_like
-from .false_guards import GuardTrials
+from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
 from .flaws import FlawTester
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, replay_on_code
@@ -142,16 +142,12 @@ class RepairTester:
         if step.label.kind is not Kind.DELIVER or self._is_of_code:
             return False
         held = list(parts_of(tuple(step.state)))
-        return not all(message in held for message in _messages_in(step.label))
+        return not all(message in held for message in compound_arguments(step.label))
 
     def _may_be_unsent(self, step: _RefusedStep) -> bool:
-        """True if the spec refuses a step because something is not in the network."""
-        assumptions = Assumptions.of(self.adapter)
-        is_declared = assumptions.message_variables is not None
-        if self._is_of_code or not (is_declared or self._may_deliver(step.label)):
+        if self._is_of_code:
             return False
-        network = list(filter(assumptions.may_hold_messages, self.trace.variables))
-        return any(self._trials.waits(x, step.state, step.label, network) for x in step.guards)
+        return self._trials.lacks_message(Assumptions.of(self.adapter), step.state, step.label)
 
     @property
     def _is_of_code(self) -> bool:
@@ -203,18 +199,14 @@ class RepairTester:
         """True if right code may not have sent the message of a step that the spec leaves out."""
         if self._is_of_code or correct.states[-1] == self.trace.states[number - 1]:
             return False
-        return self._may_deliver(self.trace.labels[number - 1])
-
-    def _may_deliver(self, label: Label) -> bool:
-        has_no_kind = label.kind is Kind.INTERNAL and self.design.spec is None
-        return label.kind is Kind.DELIVER or has_no_kind or bool(_messages_in(label))
+        return self._trials.may_deliver(self.trace.labels[number - 1])
 
     def _must_refuse(self, number: int, state: State) -> bool:
         """True if it is a guard of the repair that refuses a step in a state of the spec."""
         if state == self.trace.states[number - 1]:
             return True
         is_refused = any(step.number == number for step in self._refused)
-        return is_refused and not self._may_deliver(self.trace.labels[number - 1])
+        return is_refused and not self._trials.may_deliver(self.trace.labels[number - 1])
 
     def _at_trap(self) -> ReplayResult:
         """Give the code the step that used to fail. The spec has all steps before it."""
@@ -244,12 +236,6 @@ class RepairTester:
         else:
             finding = FlawFinding(FlawEvidence.NEITHER, "it does not do what the spec does now")
         return replace(result, finding=finding)
-
-
-def _messages_in(label: Label) -> list[object]:
-    """The arguments of a step that have the form of a message."""
-    values = (value for _, value in label.parameters)
-    return [value for value in values if is_record(value) or isinstance(value, tuple)]
 
 
 def _until(trace: Trace, steps: int) -> Trace:

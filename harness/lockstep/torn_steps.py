@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.semantics import Semantics
-from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
+from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
-from quorate.language.values.tla import TlaSequence
 from quorate.traces.differences import FieldDiff, parts_of, state_differences
 from quorate.traces.formatting import record_fields, show
 from quorate.traces.partial_states import Named
 
 from ..adapter import TornStep
 from ..assumptions import Assumptions
+from ..in_flight import holds_message, without_one
 
 
 def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
@@ -99,34 +98,10 @@ def only_discards(
     if not messages and assumptions.may_hold_messages(changed[0]):
         messages = [part for part in parts_of(network) if _names_any(part, arguments)]
     is_delivery = label.kind is Kind.DELIVER or assumptions.may_hold_messages(changed[0])
-    rests = ({changed[0]: _without(network, message)} for message in messages if is_delivery)
+    rests = ({changed[0]: without_one(network, message)} for message in messages if is_delivery)
     return any(not state_differences(rest, {changed[0]: shown[changed[0]]}) for rest in rests)
 
 
 def _names_any(message: Value, arguments: list[Value]) -> bool:
     """True for a record that has one of a step's arguments in a field."""
     return any(value in arguments for _, value in record_fields(message))
-
-
-def _without(network: Value, message: Value) -> Value:
-    """A set, a sequence, a bag or a map of those, with one copy of a message less."""
-    if isinstance(network, frozenset):
-        return type(network)(network - {message})
-    if isinstance(network, tuple) and message in network:
-        at = network.index(message)
-        return type(network)((*network[:at], *network[at + 1 :]))
-    if isinstance(network, FrozenBag):
-        return FrozenBag(Counter(dict(network)) - Counter([message]))
-    if isinstance(network, Mapping):
-        return FrozenMap({key: _without(part, message) for key, part in network.items()})
-    return network
-
-
-def holds_message(value: Value, message: Value) -> bool:
-    """True if a message is anywhere in a value: a set, a bag, channels."""
-    if isinstance(value, Mapping):
-        return message in value or any(holds_message(item, message) for item in value.values())
-    if isinstance(value, TlaSequence):  # It may be a function from the nodes `1..n` to channels.
-        channels = (item for item in value if isinstance(item, frozenset | tuple))
-        return message in value or any(holds_message(channel, message) for channel in channels)
-    return isinstance(value, frozenset | tuple) and message in value

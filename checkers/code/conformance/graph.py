@@ -22,7 +22,7 @@ from quorate.traces.partial_states import Named
 
 from ...specs.explorer.queries.graph import StateGraph
 from .moves import CoverageGraph
-from .roles.network import Network
+from .roles.network import Network, lossy_variables
 from .roles.sample import sampled_steps
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
@@ -72,6 +72,13 @@ class SpecGraph:
     @cached_property
     def _network(self) -> Network:
         return Network.of(self.graph, list(sampled_steps(self.graph)), self._assumptions)
+
+    @cached_property
+    def lossy(self) -> frozenset[str]:
+        """The variables from which a message may be missing after a crash."""
+        graph = self.graph
+        start = graph.state(int(graph.initial[0]))
+        return lossy_variables(graph.instance, start, list(sampled_steps(graph)), self._assumptions)
 
     def may_ask(self, state: int, label: Label) -> bool:
         """False if a step is forbidden as its message is not on its way, or by an assumption."""

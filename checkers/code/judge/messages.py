@@ -9,7 +9,7 @@ from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeGuard
 
-from quorate.harness.lockstep.torn_steps import holds_message
+from quorate.harness.in_flight import holds_message
 from quorate.language.base.kinds import Kind
 from quorate.language.cpython.views import as_viewed
 from quorate.language.values.core import FrozenBag, Value

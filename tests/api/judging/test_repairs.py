@@ -187,6 +187,25 @@ def test_a_failing_assertion_is_repaired_by_a_guard(quorate):
     assert replay(quorate, trace, "--fixed") == (0, "correct")
 
 
+@pytest.mark.parametrize(("kind", "is_named"), [("deliver", True), ("timeout", False)])
+def test_a_flaw_that_needs_no_message_is_named_as_such(quorate, kind, is_named):
+    spec = edited(
+        JOURNAL.replace("shipped", "inbox"),
+        ("deliver, ", "deliver, flaw, "),
+        ("    local: bool = False\n", '    local: bool = False\n    early: bool = flaw("x")\n'),
+        ("@timeout", f"@{kind}"),
+        (TRIM, f"        require(self.inbox or self.early)\n{TRIM}"),
+    )
+    write(Path(), "journal.py", spec)
+    write(Path(), "manifest.toml", MANIFEST.format("journal:Journal"))
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
+    server(LOSES, shown=("written", "local"))
+    assert quorate("check", "journal", "--flaw", "early").status == 1
+    ran = quorate("replay", "quorate-traces", "--against", "server", "--fixed")
+    assert ran.status == 1
+    assert ("without the message that it waits for" in " ".join(ran.out.split())) is is_named
+
+
 def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
     spec = edited(
         JOURNAL,

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions, TrustedGuard
+from quorate.harness.in_flight import taken_out
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.base.kinds import Kind
 from quorate.language.bound_parameters import size_attributes
@@ -17,7 +18,6 @@ from quorate.language.values.labels import Trap
 
 from ..roles.downtime import Downtime
 from ..roles.messages import ROUTING_FIELDS
-from ..roles.needs import taken_out
 from ..roles.network import Network
 from ..roles.sample import labels_by_action, sampled_steps
 

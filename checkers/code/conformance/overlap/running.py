@@ -11,6 +11,7 @@ from random import Random
 from typing import Any, Literal, TypeVar
 
 from quorate.harness.adapter import is_trusted
+from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
@@ -126,9 +127,8 @@ class OverlapTester(CaseRunner):
         """Take the code along runs, and sample their states by the awaits of the next step."""
         if has_relayed():
             runs = [run.until(_BEGINNING) for run in runs]
-        return RunStates(
-            self.instance, runs, self._each(self._awaits, runs, workers, deadline), seed
-        )
+        awaits = self._each(self._awaits, runs, workers, deadline)
+        return RunStates(self.instance, runs, awaits, seed, Assumptions.of(self.adapter))
 
     def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
         """True if a case fails in a restart of a node that never refuses or delays a step.

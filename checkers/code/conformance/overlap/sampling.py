@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cache, cached_property
+from functools import cache
 from itertools import islice, permutations, product, zip_longest
 from operator import ne
 from random import Random
@@ -17,7 +17,6 @@ from typing import NamedTuple, TypeVar
 
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
-from quorate.harness.lockstep.torn_steps import holds_message
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Label
@@ -73,26 +72,12 @@ class OverlapSampler:
     def _working(self, state: int) -> list[SampledStep]:
         return _of_nodes(self._states.steps(state).values())
 
-    @cached_property
-    def _messages(self) -> tuple[str, ...]:
-        """The variables that hold the message of each delivery of some action."""
-        holders: dict[str, set[str]] = {}
-        names = [variable.name for variable in self._states.instance.ir.variables]
-        for state in self._states.starts:
-            named = dict(zip(names, self._states.values(state), strict=True))
-            for label, *_ in self._states.steps(state).values():
-                if label.kind is Kind.DELIVER and label.parameters:
-                    message = message_of(label) or label.parameters[-1][1]
-                    known = holders.get(label.action, named)
-                    holders[label.action] = {n for n in known if holds_message(named[n], message)}
-        return tuple(sorted(set().union(*holders.values())))
-
     def _case(self, choice: _Choice, fault: str = "") -> OverlapCase:
         way = self._states.way(choice.state)
         states = *way.states, *(self._states.values(step.target) for step in choice.before)
         labels = *way.labels, *(step.label for step in choice.before)
         case = OverlapCase(states, labels, choice.lanes, fault=fault, then=choice.then)
-        return replace(case, messages=self._messages, kinds=choice.kinds)
+        return replace(case, messages=self._states.messages, kinds=choice.kinds)
 
     def _after(self, states: Iterable[int], label: Label) -> list[int] | None:
         """The states after a step; None unless each of the states allows it."""

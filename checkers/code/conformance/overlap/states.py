@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeVar
 
 import numpy as np
 
+from quorate.harness.assumptions import Assumptions
 from quorate.language.declare.processes import ALL_ENDED, move_of
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
@@ -23,6 +24,8 @@ from ..graph import SpecGraph
 from ..larger.drawing import SpecRun
 from ..moves import edge_coverage
 from ..planning import ShortestPathTree
+from ..roles import sample
+from ..roles.network import lossy_variables
 from .cases import client
 
 T = TypeVar("T")
@@ -46,13 +49,15 @@ class SampledStates(ABC):
     """States by their numbers. Cases begin in the `starts`, of which the best come first.
 
     The steps of processes are left out, since the code cannot be told to take them.
+    `messages` are the variables in which a crash may lose a message.
     """
 
     starts: Sequence[int]
     has_shortest_ways = False
 
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: Instance, messages: Collection[str] = ()) -> None:
         self.instance = instance
+        self.messages = tuple(sorted(messages))
         self._steered = steered_actions(instance)
         self.steps = cache(self._steps)
 
@@ -102,7 +107,7 @@ class GraphStates(SampledStates):
     has_shortest_ways = True
 
     def __init__(self, spec: SpecGraph, seed: int) -> None:
-        super().__init__(spec.graph.instance)
+        super().__init__(spec.graph.instance, spec.lossy)
         self._spec = spec
         self._graph = graph = spec.graph
         self._actions = [action.name for action in self.instance.ir.actions]
@@ -160,8 +165,9 @@ class RunStates(SampledStates):
         runs: Sequence[SpecRun],
         awaits: Sequence[Sequence[frozenset[Hashable]]],
         seed: int,
+        assumptions: Assumptions | None = None,
     ) -> None:
-        super().__init__(instance)
+        super().__init__(instance, _lossy_in(instance, runs, assumptions or Assumptions()))
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._of_action = cache(self._steps_of)
         places = [
@@ -215,6 +221,17 @@ class RunStates(SampledStates):
                 found[call_of(step.label)] = step.label, len(self._values)
                 self._values.append(step.target)
         return found
+
+
+def _lossy_in(
+    instance: Instance, runs: Sequence[SpecRun], assumptions: Assumptions
+) -> frozenset[str]:
+    if not runs:
+        return frozenset()
+    steps = (
+        x for run in runs for x in map(sample.SampledStep, run.states, run.labels, run.states[1:])
+    )
+    return lossy_variables(instance, runs[0].states[0], sample.spread_steps(steps), assumptions)
 
 
 def steered_actions(instance: Instance) -> set[str]:

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from functools import lru_cache
 
 from quorate.harness.designs import state_like
-from quorate.harness.false_guards import is_counted, without_messages
+from quorate.harness.in_flight import joined, replaced, singles, without_messages
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
-from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
+from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
-from quorate.traces.formatting import is_record
 
 from .sample import SampledStep
 
@@ -54,7 +51,7 @@ class StepNeeds:
         return [
             message
             for name in network
-            for message, alone in _singles(empty[name], before[name])
+            for message, alone in singles(empty[name], before[name])
             if not self._is_disabled(step, {**empty, name: alone})
         ]
 
@@ -65,11 +62,16 @@ class StepNeeds:
         before = self._named(step)
         values = {name: self._empty[name] for name in network}
         for name in network:
-            for message, alone in _singles(self._empty[name], before[name]):
+            for message, alone in singles(self._empty[name], before[name]):
                 if message == own:
-                    values[name] = _replaced(alone, own, new)
+                    values[name] = replaced(alone, own, new)
         parameters = tuple((name, new if x == own else x) for name, x in step.label.parameters)
         return tuple({**before, **values}.values()), replace(step.label, parameters=parameters)
+
+    def crowded(self, step: SampledStep, network: Collection[str], other: SampledStep) -> State:
+        """The state of a step, if the messages of another step's state are on their way too."""
+        values = zip(self._names, step.before, other.before, strict=True)
+        return tuple(joined(own, more) if name in network else own for name, own, more in values)
 
     def _named(self, step: SampledStep) -> dict[str, Value]:
         return dict(zip(self._names, step.before, strict=True))
@@ -89,78 +91,3 @@ class StepNeeds:
 def some(steps: Sequence[SampledStep]) -> Sequence[SampledStep]:
     """As many of an action's steps as are tried."""
     return steps[:: 1 + len(steps) // _STEPS]
-
-
-def taken_out(before: Value, after: Value) -> set[Value]:
-    """The messages that a step takes out of a set, a sequence, a bag, or one for each node."""
-    return set(Counter(_contents(before)) - Counter(_contents(after)))
-
-
-@lru_cache(1 << 12)
-def messages_in(value: Value) -> frozenset[Value]:
-    """The messages in the value of a variable."""
-    return frozenset(_contents(value))
-
-
-def _contents(value: Value) -> Iterator[Value]:
-    if isinstance(value, Mapping):
-        for key, part in value.items():
-            yield from [key] * part if _is_copies(value, key) else _contents(part)
-    elif _has_channels(value):
-        for channel in value:
-            yield from channel
-    elif _is_collection(value):
-        yield from value
-
-
-def _is_collection(value: Value) -> bool:
-    return isinstance(value, frozenset | tuple) and not is_record(value)
-
-
-def _has_channels(value: Value) -> bool:
-    """True for a sequence of sets or of sequences, which may be a function from the nodes."""
-    if not (isinstance(value, tuple) and _is_collection(value) and all(map(_is_collection, value))):
-        return False
-    return not any(isinstance(x, tuple) and x and isinstance(x[0], str) for x in value)
-
-
-def _is_copies(mapping: Mapping[Value, Value], key: Value) -> bool:
-    return isinstance(mapping, FrozenBag) or is_counted(key, mapping[key])
-
-
-def _singles(empty: Value, full: Value) -> Iterator[tuple[Value, Value]]:
-    """Yield each message of a `full` variable, with the value that has this message alone."""
-    if full == empty:
-        return
-    if isinstance(full, FrozenMap) and isinstance(empty, Mapping):
-        for key, part in full.items():
-            if _is_copies(full, key):
-                yield key, type(full)({**empty, key: min(part, 1)})
-                continue
-            for message, alone in _singles(empty.get(key, _fresh(part)), part):
-                yield message, type(full)({**empty, key: alone})
-    elif _is_collection(full) and isinstance(empty, tuple) and len(full) == len(empty):
-        for at, part in enumerate(full):
-            for message, alone in _singles(empty[at], part):
-                yield message, type(full)((*empty[:at], alone, *empty[at + 1 :]))
-    elif _is_collection(full):
-        yield from ((message, type(full)([message])) for message in full)
-    else:
-        yield full, full
-
-
-def _fresh(part: Value) -> Value:
-    """The empty value under a key that the first state does not have."""
-    return FrozenMap() if isinstance(part, Mapping) and not is_record(part) else None
-
-
-def _replaced(value: Value, old: Value, new: Value) -> Value:
-    """A value with one message for another."""
-    if value == old:
-        return new
-    if isinstance(value, FrozenMap):
-        items = value.items()
-        return type(value)({new if k == old else k: _replaced(x, old, new) for k, x in items})
-    if _is_collection(value):
-        return type(value)(_replaced(part, old, new) for part in value)
-    return value

@@ -15,14 +15,16 @@ from itertools import islice
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.false_guards import GuardTrials
+from quorate.harness.in_flight import messages_in, taken_out
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
+from quorate.language.instance import Instance
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
 from quorate.traces.formatting import is_record
 
 from .messages import differs_in_content, is_compound, looks_like_message, named_message
-from .needs import StepNeeds, messages_in, some, taken_out
+from .needs import StepNeeds, some
 from .sample import SampledStep
 
 _POSSIBLE_NAME = re.compile(r"(.*_)?(bus|sent|requests|replies|responses)", re.IGNORECASE)
@@ -59,7 +61,8 @@ class Network:
         cls, graph: StateGraph, sample: Sequence[list[SampledStep]], assumptions: Assumptions
     ) -> Network:
         """Learn from the steps of each action, and from the variables that the adapter names."""
-        finder = _ReceiptFinder(graph, sample, assumptions)
+        start = graph.state(int(graph.initial[0]))
+        finder = _ReceiptFinder(graph.instance, start, sample, assumptions)
         receipts = {action: finder.receipt(action) for action in finder.awaited}
         return cls(finder.known, receipts, finder.trials)
 
@@ -82,25 +85,45 @@ class Network:
         return guard in receipt.guards or self.trials.waits(guard, state, label, receipt.variables)
 
 
+def lossy_variables(
+    instance: Instance, start: State, sample: Sequence[list[SampledStep]], assumptions: Assumptions
+) -> frozenset[str]:
+    """The variables from which a message may be missing after a crash, as it was not sent yet."""
+    return _ReceiptFinder(instance, start, sample, assumptions).lossy()
+
+
 class _ReceiptFinder:
     """Finds the variables that are `known` to hold messages, and those `awaited` by each action."""
 
     def __init__(
-        self, graph: StateGraph, sample: Sequence[list[SampledStep]], assumptions: Assumptions
+        self,
+        instance: Instance,
+        start: State,
+        sample: Sequence[list[SampledStep]],
+        assumptions: Assumptions,
     ) -> None:
-        ir = graph.instance.ir
-        self.trials = GuardTrials(graph.instance)
+        ir = instance.ir
+        self.trials = GuardTrials(instance)
         self._names = [variable.name for variable in ir.variables]
         self._steps = {steps[0].label.action: steps for steps in sample}
-        self._needs = StepNeeds(graph.instance, graph.state(int(graph.initial[0])))
+        self._needs = StepNeeds(instance, start)
         self._named = frozenset(filter(assumptions.may_hold_messages, self._names))
         self._is_declared = assumptions.message_variables is not None
         self._has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
         self._certain = {action: self._source(steps) for action, steps in self._steps.items()}
-        sources = frozenset[str]().union(*self._certain.values())
-        self.known = frozenset(x for x in sources if x in self._named or self._records(x))
+        self.known = frozenset[str]().union(*self._certain.values())
         found = {x: own or self._guessed(self._steps[x]) for x, own in self._certain.items()}
         self.awaited = {action: variables for action, variables in found.items() if variables}
+
+    def lossy(self) -> frozenset[str]:
+        """The variables that deliveries draw on, and other networks whose elements are messages."""
+        if self._is_declared:
+            return self._named
+        found = set(filter(self._has_messages, self.known))
+        for action, awaited in self.awaited.items():
+            if self._steps[action][0].label.kind is Kind.DELIVER:
+                found |= self._certain[action] or awaited & self._holding(self._steps[action])
+        return frozenset(found)
 
     def receipt(self, action: str) -> Receipt:
         """The receipt of an action that waits."""
@@ -118,14 +141,14 @@ class _ReceiptFinder:
             carriers=frozenset(map(self._names.index, self._carriers(action))),
             consumes=any(self._taken(step, awaited) for step in steps),
             refused=refused,
-            doubt=self._doubt(action, refused),
+            doubt=self._doubt(action, guards, refused),
         )
 
-    def _doubt(self, action: str, refused: Sequence[Label]) -> str:
+    def _doubt(self, action: str, guards: frozenset[Guard], refused: Sequence[Label]) -> str:
         names = ", ".join(sorted(self.awaited[action]))
         if not self._certain[action]:
             return f"it may wait for a message in {names}"
-        if [] in self._sufficient[action]:
+        if [] in self._sufficient[action] or self._minds_others(action, guards):
             return f"it counts the messages in {names}"
         if refused:
             return f"it picks among the messages in {names} by their content"
@@ -145,12 +168,9 @@ class _ReceiptFinder:
             return named
         if kind is Kind.INTERNAL and not self._has_deliveries:
             return frozenset(x for x in named if x in holding or self._has_messages(x))
-        if kind is not Kind.DELIVER:
-            return frozenset()
-        if is_record(named_message(steps[0].label)):
+        if kind is Kind.DELIVER and is_record(named_message(steps[0].label)):
             return self._needs.variables(steps, holding)
-        needed = self._needs.variables(steps, self._names)
-        return needed & holding if len(needed) == 1 else frozenset()
+        return frozenset()
 
     def _guessed(self, steps: list[SampledStep]) -> frozenset[str]:
         """The variables in which any other action may wait for a message."""
@@ -203,6 +223,18 @@ class _ReceiptFinder:
             action: [self._needs.sufficient(step, awaited) for step in some(self._steps[action])]
             for action, awaited in self.awaited.items()
         }
+
+    def _minds_others(self, action: str, guards: frozenset[Guard]) -> bool:
+        """True if further messages on their way make one of the waiting guards false."""
+        awaited = self.awaited[action]
+        places = list(map(self._names.index, awaited))
+        every = (step for steps in self._steps.values() for step in steps)
+        fullest = max(every, key=lambda x: sum(len(messages_in(x.before[at])) for at in places))
+        for step in some(self._steps[action]):
+            false = self.trials.false(self._needs.crowded(step, awaited, fullest), step.label)
+            if not guards.isdisjoint(false or ()):
+                return True
+        return False
 
     def _refused(self, action: str, guards: frozenset[Guard]) -> Iterator[Label]:
         """Yield steps whose waiting refuses a message for its content, which nobody else takes."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 import numpy as np
@@ -39,6 +39,14 @@ def sampled_steps(graph: StateGraph) -> Iterator[list[SampledStep]]:
             after = graph.state(graph.target.item(edge))
             steps.append(SampledStep(graph.state(source), label, after))
         yield steps
+
+
+def spread_steps(steps: Iterable[SampledStep]) -> list[list[SampledStep]]:
+    """Some of these steps for each of their actions."""
+    found: dict[str, list[SampledStep]] = {}
+    for step in steps:
+        found.setdefault(step.label.action, []).append(step)
+    return [own[:: 1 + len(own) // _PER_ACTION] for own in found.values()]
 
 
 def labels_by_action(graph: StateGraph) -> dict[str, list[Label]]:

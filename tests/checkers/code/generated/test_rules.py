@@ -14,7 +14,7 @@ from quorate.tests.checkers.code.generated.rules import Ending, project_in
 from quorate.tests.depth import by_depth
 
 ALL = [range(first, first + CASES_PER_SUBJECT) for first in range(0, 5_000, CASES_PER_SUBJECT)]
-SAMPLE = [(26, 28, 34, 47), (51, 52, 55, 64, 69), (160, 165, 172), (1246,)]
+SAMPLE = [(26, 28, 34, 47), (51, 52, 55, 64, 69), (160, 165, 172), (1172,), (1246,)]
 
 
 @pytest.mark.parametrize("seeds", by_depth(SAMPLE, ALL), ids=lambda seeds: str(seeds[0]))

@@ -197,6 +197,75 @@ def test_a_delivery_whose_message_is_a_flag_is_never_asked_for_too_early(adapter
     assert set(too_early) == {False}
 
 
+class Follower(Obedient):
+    def apply(self, label, before, after):
+        self.state = after
+
+
+class Receipts(Spec):
+    """`shipped` may be the network, or something that the receiver has to look up."""
+
+    items: Nodes
+    shipped: set[Node] = set()
+    billed: set[Node] = set()
+
+    @action
+    def ship(self, item: Node) -> None:
+        self.shipped.add(item)
+
+    @deliver
+    def bill(self, item: Node) -> None:
+        require(item in self.shipped)
+        self.billed.add(item)
+
+    @invariant
+    def only_shipped(self) -> bool:
+        return self.billed <= self.shipped
+
+
+@pytest.mark.parametrize(
+    ("names", "expected"), [(None, ["undecided"]), ((), ["missing"]), ("shipped", [])]
+)
+def test_a_set_that_has_a_plain_argument_is_only_guessed_to_be_a_network(names, expected):
+    adapter = {} if names is None else {"message_variables": names}
+    result = run(lambda: Follower([]), Receipts, {"items": 1}, **adapter)
+    assert list(verdicts(result).values()) == expected
+
+
+class LoneSet(Spec):
+    voters: Nodes
+    msgs: set[Ack] = set()
+    seen: int = 1
+
+    @action
+    def vote(self, voter: Node) -> None:
+        self.msgs.add(Ack(voter))
+
+    @deliver
+    def take(self) -> None:
+        require(len(self.msgs) == 1)
+        self.seen = len(self.msgs)
+
+    @invariant
+    def alone(self) -> bool:
+        return self.seen <= 1
+
+
+class LoneQueue(LoneSet):
+    msgs: list[Ack] = []
+
+    @action
+    def vote(self, voter: Node) -> None:
+        require(Ack(voter) not in self.msgs)
+        self.msgs.append(Ack(voter))
+
+
+@pytest.mark.parametrize("spec", [LoneSet, LoneQueue])
+def test_a_guard_that_a_further_message_makes_false_is_a_doubt(spec):
+    found = reasons(run(lambda: Follower([]), spec, {"voters": 2}))
+    assert "it counts the messages in msgs" in found["take: len(self.msgs) == 1"]
+
+
 def test_a_misspelt_message_variable_is_refused():
     with pytest.raises(UsageError, match="'mgs', which is no variable of the spec"):
         run(Coordinator, Quorum, {"voters": 1}, message_variables=["mgs"])
