@@ -9,7 +9,7 @@ from functools import partial
 from itertools import count
 from typing import NamedTuple
 
-from quorate.harness.adapter import CancellableAdapter, StepRefused, is_trusted
+from quorate.harness.adapter import CancellableAdapter, StepRefused
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
@@ -308,7 +308,7 @@ class CrashTester(CaseRunner):
             struck.doubts.append(OmissionKind.UNJUDGED_FAULT.of(case.steps[0].action, why))
         elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
             first, second = case.steps
-            if not is_trusted(self.adapter, second):
+            if not self._is_assumed(case.states[-1], second):
                 order = f"`{second.action}` before `{first.action}`"
                 struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
         elif probe.is_theirs:

@@ -23,6 +23,7 @@ from quorate.harness.adapter import (
     is_threaded,
     loses_power,
 )
+from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.intercepting import (
     intercepting,
     number_newer_classes,
@@ -41,12 +42,14 @@ from quorate.harness.event_loop.scheduler import (
     PendingEvent,
 )
 from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
+from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
 from quorate.harness.outside import has_relayed
 from quorate.harness.servers.protocols import DATABASE_LIBRARIES
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
+from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.processes import ProcessPool
@@ -118,6 +121,7 @@ class CaseRunner(ABC):
         self._paths = LabelFollower(self.instance)
         self._judge = Judge(observable(self.instance))
         self._subjects = TrialSubjects(self.adapter, self.instance, self._judge, self._paths)
+        self._guards = GuardTrials(self.instance)
         self._deadline = NO_DEADLINE
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
@@ -131,6 +135,10 @@ class CaseRunner(ABC):
     @abstractmethod
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         """The words for the end of a failed run."""
+
+    def _is_assumed(self, state: State, label: Label) -> bool:
+        """True if no code is expected to refuse a step that the spec forbids in a state."""
+        return self._guards.is_assumed(Assumptions.of(self.adapter), state, label)
 
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""

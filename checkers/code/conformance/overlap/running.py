@@ -54,6 +54,7 @@ class _Skipped:
     step: Label
     words: str
     kind: OmissionKind = OmissionKind.UNGUARDED_OVERLAP
+    is_assumed: bool = False
 
     def __bool__(self) -> Literal[False]:
         return False
@@ -342,7 +343,8 @@ class OverlapTester(CaseRunner):
         unguarded = {
             (case.states[-1], case.lanes): why.kind.of(why.words)
             for case, why in left_out
-            if not any(is_trusted(self.adapter, step) for step in (case.steps[-1], why.step))
+            if not (why.is_assumed or is_trusted(self.adapter, case.steps[-1]))
+            if not is_trusted(self.adapter, why.step)
             if self._begin_together(case) or case.steps[-1].kind is not Kind.DELIVER
             if why.step.kind is not Kind.DELIVER or self._paths.taken(case.states[-1], [why.step])
         }
@@ -372,7 +374,8 @@ class OverlapTester(CaseRunner):
                 state = taken[0][1]
             else:
                 when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
-                found = _Skipped(label, f"`{label.action}` {when} `{other.action}`")
+                words = f"`{label.action}` {when} `{other.action}`"
+                found = _Skipped(label, words, is_assumed=self._is_assumed(state, label))
         return found
 
     def _begin_together(self, case: OverlapCase) -> bool:

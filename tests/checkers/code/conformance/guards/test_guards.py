@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from dataclasses import dataclass
 from enum import Enum
@@ -195,6 +196,20 @@ def test_an_assumption_is_listed_and_not_tested(entry):
     assert [(x.verdict.value, x.because) for x in result.guards] == [
         ("assumed", "the operator waits")
     ]
+
+
+@pytest.mark.parametrize(("trusted", "is_doubted"), [((), True), ((SHIPPED,), False)])
+def test_an_assumed_condition_leaves_no_doubt_about_overlaps(trusted, is_doubted, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "schedules=100")
+
+    async def apply(self, label, before, after):
+        await asyncio.sleep(0)
+        Server.apply(self, label, before, after)
+
+    session = variant(Careless, apply=apply)
+    adapter = attached(session, Control.SCHEDULED, trusted=trusted, concurrent=True)
+    result = conform(instantiate(Journal, {"segments": 1}), adapter, stages=["overlaps"])
+    assert ("UNGUARDED_OVERLAP" in doubts(result)) is is_doubted
 
 
 def test_an_assumption_leaves_the_other_guards_of_its_action():
