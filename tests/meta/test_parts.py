@@ -139,6 +139,7 @@ def test_the_quick_tier_takes_from_every_folder_and_says_what_it_left_out():
 
 def test_the_deep_shards_hold_every_file_project_and_mistake_once():
     jobs = deep.jobs_of_tests(deep.seconds_of_files()) + deep.jobs_of_projects()
+    jobs += deep.jobs_of_generated_code()
     shards = durations.deal(jobs, 8)
     projects = [*ROOT.glob("benchmarks/projects/*/"), *ROOT.glob("examples/*/")]
     patches = [patch for project in projects for patch in project.glob("mistakes/*.patch")]
@@ -165,6 +166,7 @@ def sitting(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(deep, "JOURNALS", tmp_path / "deep")
     monkeypatch.setattr(deep, "seconds_of_files", dict)
     monkeypatch.setattr(deep, "jobs_of_projects", lambda: jobs)
+    monkeypatch.setattr(deep, "jobs_of_generated_code", list)
 
     def run(*arguments):
         (tmp_path / "ran").write_text("")

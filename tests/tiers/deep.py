@@ -1,8 +1,8 @@
 """`make test-deep`: every test in full, every project of the benchmark, and their mistakes.
 
-A unit of work is a file of tests, the right code of a project, or one planted mistake. A round is
-over when every unit has passed. Until then each sitting leaves a journal in `out/deep`, and the
-next one runs only what has not passed.
+A unit of work is a file of tests, a block of generated code, the right code of a project, or one
+planted mistake. A round is over when every unit has passed. Until then each sitting leaves a
+journal in `out/deep`, and the next one runs only what has not passed.
 """
 
 # ruff: noqa: T201 - it is a program
@@ -25,11 +25,14 @@ from quorate.tests.tiers.jobs import Job, pytest_job, run_jobs
 
 JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
+GENERATED_CASES = 5_000
+BLOCK = 100  # of those cases
 
 # Guesses for units whose deep run is not recorded.
 TIMES_SHALLOW = 8
 RIGHT_CODE_SECONDS = 100
 MISTAKE_SECONDS = 35
+BLOCK_SECONDS = 100
 
 
 def seconds_of_files():
@@ -60,6 +63,17 @@ def jobs_of_projects():
         for patch in sorted(project.glob("mistakes/*.patch")):
             only = f"--only={patch.stem}"
             jobs.append(job(patch, MISTAKE_SECONDS, "--expect-misses", only, str(project)))
+    return jobs
+
+
+def jobs_of_generated_code():
+    recorded = durations.read(durations.DEEP)
+    jobs = []
+    for first in range(0, GENERATED_CASES, BLOCK):
+        unit = f"tests/checkers/code/generated/seeds/{first:04}"
+        program = "quorate.tests.checkers.code.generated"
+        command = (sys.executable, "-m", program, str(first), str(BLOCK), "--verbose")
+        jobs.append(Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS)))
     return jobs
 
 
@@ -174,13 +188,13 @@ def main(arguments):
     parser = _parser()
     given, options = parser.parse_known_args(arguments)
     files = seconds_of_files()
-    projects = jobs_of_projects()
-    seconds = files | {job.units[0]: job.seconds for job in projects}
+    programs = jobs_of_projects() + jobs_of_generated_code()
+    seconds = files | {job.units[0]: job.seconds for job in programs}
     for path in given.only:
         if not any(Path(unit).is_relative_to(path) for unit in seconds):
             parser.error(f"--only {path}: the deep suite has nothing there")
     number, count = given.shard
-    jobs = durations.deal(jobs_of_tests(files) + projects, count)[number - 1]
+    jobs = durations.deal(jobs_of_tests(files) + programs, count)[number - 1]
     units = (unit for job in jobs for unit in job.units)
     wanted = {unit for unit in units if any(map(Path(unit).is_relative_to, given.only))}
     deadline = Deadline(None if given.minutes is None else given.minutes * 60)

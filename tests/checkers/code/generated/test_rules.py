@@ -1,5 +1,6 @@
 """`ci`, `conform` and `replay --fixed` keep the rules of `rules.py` on generated code.
 
+The deep suite runs further seeds in blocks: see `tests/tiers/deep.py`.
 To look into a case: `python -m quorate.tests.checkers.code.generated SEED --write FOLDER`.
 """
 
@@ -8,16 +9,14 @@ from dataclasses import replace
 import pytest
 
 from quorate.tests.checkers.code.generated import rules
-from quorate.tests.checkers.code.generated.cases import ATTACHMENTS, CASES_PER_SUBJECT, case_of
+from quorate.tests.checkers.code.generated.cases import ATTACHMENTS, case_of
 from quorate.tests.checkers.code.generated.designs import Mistake
 from quorate.tests.checkers.code.generated.rules import Ending, project_in
-from quorate.tests.depth import by_depth
 
-ALL = [range(first, first + CASES_PER_SUBJECT) for first in range(0, 5_000, CASES_PER_SUBJECT)]
 SAMPLE = [(26, 28, 34, 47), (51, 52, 55, 64, 69), (160, 165, 172), (1172,), (1246,)]
 
 
-@pytest.mark.parametrize("seeds", by_depth(SAMPLE, ALL), ids=lambda seeds: str(seeds[0]))
+@pytest.mark.parametrize("seeds", SAMPLE, ids=lambda seeds: str(seeds[0]))
 def test_no_rule_is_breached(seeds, tmp_path):
     cases = [case_of(seed) for seed in seeds]
     with project_in(tmp_path / "project", cases[0].subject) as project:
