@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
+from quorate.support.errors import UsageError
 
 from .adapter import NamesNetwork, TrustingAdapter
 
@@ -48,10 +49,8 @@ class Assumptions:
     def of(cls, adapter: object) -> Assumptions:
         """Read an adapter's entries. If they are a mapping, its values are the reasons."""
         trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
-        if isinstance(trusted, str):
-            trusted = (trusted,)
         entries = []
-        for entry in trusted:
+        for entry in _listed(trusted, "trusted"):
             because = str(trusted[entry]) if isinstance(trusted, Mapping) else ""
             if isinstance(entry, Kind):
                 entries.append(TrustedGuard(entry, because=because))
@@ -59,9 +58,9 @@ class Assumptions:
                 action, _, condition = str(entry).partition(":")
                 entries.append(TrustedGuard(action.strip(), condition.strip(), because))
         names = adapter.message_variables if isinstance(adapter, NamesNetwork) else None
-        if isinstance(names, str):
-            names = (names,)
-        return cls(tuple(entries), None if names is None else frozenset(map(str, names)))
+        if names is None:
+            return cls(tuple(entries))
+        return cls(tuple(entries), frozenset(map(str, _listed(names, "message_variables"))))
 
     def may_hold_messages(self, variable: str) -> bool:
         """True for a variable that the adapter lists or, without a list, for a usual name."""
@@ -72,6 +71,15 @@ class Assumptions:
     def covers(self, action: str, kind: Kind, guard: str = "") -> bool:
         """True if a guard is assumed. Without a text, all guards of the action have to be."""
         return any(entry.covers(action, kind, guard) for entry in self.entries)
+
+
+def _listed(value: object, attribute: str) -> Iterable[object]:
+    """The entries of an attribute of the adapter, which may be a single one."""
+    if isinstance(value, str | Kind):
+        return (value,)
+    if not isinstance(value, Iterable):
+        raise UsageError(f"the adapter's `{attribute}` has to be a tuple of names, not {value!r}")
+    return value
 
 
 def _bare(condition: str) -> str:

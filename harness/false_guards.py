@@ -5,7 +5,7 @@ A guard waits in some variables if it is false while they are empty, however it 
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from functools import cached_property, lru_cache
 
 from quorate.language.base.kinds import Kind
@@ -13,22 +13,27 @@ from quorate.language.guards import Guard, UnguardedSemantics
 from quorate.language.instance import Instance
 from quorate.language.observable import unguarded
 from quorate.language.values.core import State, Value
-from quorate.language.values.labels import Label, Trap
+from quorate.language.values.labels import Label
 from quorate.traces.formatting import is_record
 
 from .assumptions import Assumptions
 from .designs import state_like
-from .in_flight import without_messages
+from .in_flight import empty_values
 from .lockstep.session_run import BY_ENVIRONMENT
 
 _KEPT = 1 << 14  # answers
 
 
 class GuardTrials:
-    """Tries steps of one instance with all their guards dropped, in any state."""
+    """Tries steps of one instance with all their guards dropped, in any state.
 
-    def __init__(self, instance: Instance) -> None:
+    Questions about waiting need some `seen` states, an initial one first. They show what an empty
+    variable looks like.
+    """
+
+    def __init__(self, instance: Instance, seen: Sequence[State] = ()) -> None:
         self._instance = instance
+        self._seen = seen
         self.false = lru_cache(_KEPT)(self._false)
         """The guards that are false for a step in a state; None if they cannot be found."""
 
@@ -38,7 +43,9 @@ class GuardTrials:
 
     def _false(self, values: State, label: Label) -> tuple[Guard, ...] | None:
         semantics = self._semantics
-        if semantics is None or (state := state_like(semantics, values)) is None:
+        if semantics is None or label.action not in semantics.actions:  # A flaw may add one.
+            return None
+        if (state := state_like(semantics, values)) is None:
             return None
         steps = semantics.unguarded_steps(label.action, state, [label])
         same = [step for step in steps if step.label.parameters == label.parameters]
@@ -58,23 +65,20 @@ class GuardTrials:
 
     def emptied(self, state: State, variables: Collection[str]) -> State:
         """A state with nothing in some variables."""
-        if self._semantics is None:
-            return state
-        values = zip(self._semantics.variables, state, self._empty, strict=True)
-        return tuple(empty if name in variables else own for name, own, empty in values)
+        values = zip(self.empty.items(), state, strict=True)
+        return tuple(empty if name in variables else own for (name, empty), own in values)
 
     @cached_property
-    def _empty(self) -> State:
-        assert self._semantics is not None
-        start = next(x for x in self._semantics.initial_states() if not isinstance(x, Trap))
-        return tuple(map(without_messages, start))
+    def empty(self) -> dict[str, Value]:
+        """The value of each variable while it holds no message."""
+        names = (variable.name for variable in self._instance.ir.variables)
+        return dict(zip(names, empty_values(self._seen), strict=True))
 
     def lacks_message(self, assumptions: Assumptions, state: State, label: Label) -> bool:
         """True if the spec refuses a step because something is not in the network."""
         if assumptions.message_variables is None and not self.may_deliver(label):
             return False
-        names = (variable.name for variable in self._instance.ir.variables)
-        network = list(filter(assumptions.may_hold_messages, names))
+        network = list(filter(assumptions.may_hold_messages, self.empty))
         return any(self.waits(x, state, label, network) for x in self.false(state, label) or ())
 
     def may_deliver(self, label: Label) -> bool:

@@ -98,7 +98,7 @@ class FlawTester:
         """A note for code that is accused of a flaw by which a step needs no message."""
         if judged.finding is None or judged.finding.evidence is not FlawEvidence.FLAWED:
             return []
-        trials = GuardTrials(self.design(frozenset()))
+        trials = GuardTrials(self.design(frozenset()), trace.states)
         assumptions = Assumptions.of(self.adapter)
         steps = enumerate(zip(trace.states, trace.labels, strict=False), start=1)
         for number, (state, label) in steps:

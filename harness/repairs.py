@@ -114,7 +114,7 @@ class RepairTester:
 
     @cached_property
     def _trials(self) -> GuardTrials:
-        return GuardTrials(self.design)
+        return GuardTrials(self.design, self.trace.states)
 
     def _excused(self) -> ReplayResult | None:
         """The result for a trace that needs the world to do what the design rules out."""
@@ -138,13 +138,20 @@ class RepairTester:
         return None
 
     def _is_unsent(self, step: _RefusedStep) -> bool:
-        """True for the delivery of a message that is nowhere in the state."""
-        if step.label.kind is not Kind.DELIVER or self._is_of_code:
-            return False
-        held = list(parts_of(tuple(step.state)))
-        return not all(message in held for message in compound_arguments(step.label))
+        """True for a delivery that waits in the network for a message which is nowhere."""
+        return _is_from_nowhere(step) and self._lacks_message(step)
 
     def _may_be_unsent(self, step: _RefusedStep) -> bool:
+        """True also if that message may come from outside, or from a network of another name."""
+        if self._lacks_message(step):
+            return True
+        is_declared = Assumptions.of(self.adapter).message_variables is not None
+        if self._is_of_code or is_declared or not _is_from_nowhere(step):
+            return False
+        waits = (self._trials.waits(x, step.state, step.label, x.reads) for x in step.guards)
+        return not step.guards or any(waits)
+
+    def _lacks_message(self, step: _RefusedStep) -> bool:
         if self._is_of_code:
             return False
         return self._trials.lacks_message(Assumptions.of(self.adapter), step.state, step.label)
@@ -236,6 +243,13 @@ class RepairTester:
         else:
             finding = FlawFinding(FlawEvidence.NEITHER, "it does not do what the spec does now")
         return replace(result, finding=finding)
+
+
+def _is_from_nowhere(step: _RefusedStep) -> bool:
+    """True for the delivery of a message that is nowhere in the state."""
+    held = list(parts_of(tuple(step.state)))
+    is_held = all(message in held for message in compound_arguments(step.label))
+    return step.label.kind is Kind.DELIVER and not is_held
 
 
 def _until(trace: Trace, steps: int) -> Trace:

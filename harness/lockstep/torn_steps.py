@@ -98,8 +98,9 @@ def only_discards(
     if not messages and assumptions.may_hold_messages(changed[0]):
         messages = [part for part in parts_of(network) if _names_any(part, arguments)]
     is_delivery = label.kind is Kind.DELIVER or assumptions.may_hold_messages(changed[0])
-    rests = ({changed[0]: without_one(network, message)} for message in messages if is_delivery)
-    return any(not state_differences(rest, {changed[0]: shown[changed[0]]}) for rest in rests)
+    rests = (rest for message in messages for rest in without_one(network, message))
+    left = {changed[0]: shown[changed[0]]}
+    return is_delivery and any(not state_differences({changed[0]: x}, left) for x in rests)
 
 
 def _names_any(message: Value, arguments: list[Value]) -> bool:

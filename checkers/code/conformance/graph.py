@@ -77,6 +77,8 @@ class SpecGraph:
     def lossy(self) -> frozenset[str]:
         """The variables from which a message may be missing after a crash."""
         graph = self.graph
+        if not len(graph.initial):
+            return frozenset()
         start = graph.state(int(graph.initial[0]))
         return lossy_variables(graph.instance, start, list(sampled_steps(graph)), self._assumptions)
 

@@ -206,6 +206,25 @@ def test_a_flaw_that_needs_no_message_is_named_as_such(quorate, kind, is_named):
     assert ("without the message that it waits for" in " ".join(ran.out.split())) is is_named
 
 
+def test_a_flaw_may_add_a_delivery(quorate):
+    flawed = """
+class Flawed(Journal):
+    is_hasty: bool = flaw("a message trims the journal")
+
+    @deliver
+    def purge(self) -> None:
+        require(self.is_hasty)
+        self.local = False
+"""
+    write(Path(), "journal.py", edited(JOURNAL, GUARD, ("deliver, ", "deliver, flaw, ")) + flawed)
+    manifest = MANIFEST.format("journal:Journal")
+    write(Path(), "manifest.toml", edited(manifest, ("title", 'flawed = "journal:Flawed"\ntitle')))
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
+    server(LOSES)
+    assert quorate("check", "journal", "--flaw", "is_hasty").status == 1
+    assert replay(quorate, "quorate-traces", "--fixed") == (1, "flawed")
+
+
 def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
     spec = edited(
         JOURNAL,
@@ -420,3 +439,25 @@ def test_code_may_refuse_a_message_by_discarding_it(quorate, test, status):
     trace = saved(quorate, (receive, guard), spec=PUSHES)
     Path("server.py").write_text(INSTALLER.format(test))
     assert replay(quorate, trace, "--fixed")[0] == status
+
+
+@pytest.mark.parametrize(
+    ("guard", "names", "expected"),
+    [
+        ("order != (True, True)", None, (1, "flawed")),
+        ("self.shipped", None, (3, None)),
+        ("self.shipped", (), (1, "flawed")),
+        ("self.shipped", ("shipped",), (0, "assumed")),
+    ],
+)
+def test_a_message_from_outside_the_spec_does_not_excuse_the_code(quorate, guard, names, expected):
+    spec = edited(
+        JOURNAL,
+        ("@timeout", "@deliver"),
+        ("def trim(self)", "def trim(self, order: tuple[bool, bool])"),
+        ("require(self.local)\n" + TRIM, "require(self.local and order == (True, True))\n" + TRIM),
+    )
+    trace = saved(quorate, (TRIM, f"        require({guard})\n{TRIM}"), spec=spec)
+    with Path("server.py").open("a") as file:
+        file.write(f"    message_variables = {names!r}\n")
+    assert replay(quorate, trace, "--fixed") == expected

@@ -65,5 +65,7 @@ def waiting_guards(rule: GuardRule, guards: Iterable[Guard]) -> Iterator[TestedG
     for guard in guards:
         awaited = ", ".join(sorted(guard.reads & rule.network.receipt(guard.action).variables))
         because = f"it waits for a message in {awaited}, and Quorate makes up no message"
+        if guard not in rule.waiting:
+            because = "it only rules out messages that seem to be for another step or another node"
         verdict = GuardVerdict.WAITING
         yield TestedGuard(guard.action, guard.text, verdict, place=guard.place, because=because)

@@ -105,7 +105,7 @@ class GuardRecord:
             self.undecided[guard] = f"the code was not asked, since {graph.rule.doubt(guard)}"
         every = {*self.needs.needed, *self.missing, *self.undecided, *self._unfollowed()}
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
-        waiting = sorted(graph.rule.waiting - every, key=_in_order)
+        waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=_in_order)
         omissions = list(self._limits())
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),

@@ -54,8 +54,15 @@ class GuardRule:
             self.known[action] = [*receipt.refused, *self.known.get(action, ())]
         self.waiting: set[Guard] = set()
         """The guards that were taken to wait for a message, and for nothing else."""
+        self._spared: set[Guard] = set()
+        self._offered: set[Guard] = set()
         self.up: set[str] = set()
         """The variables in which some guard looks if a node is up."""
+
+    @property
+    def routing(self) -> set[Guard]:
+        """The guards on a message that were only false for messages which are for other steps."""
+        return self._spared - self._offered
 
     def may_drop(self, guard: Guard) -> bool:
         """True if the code may have to refuse a step for which a guard is false, in some state.
@@ -71,6 +78,7 @@ class GuardRule:
             return False
         receipt = self.network.receipt(guard.action)
         if self._is_on_message(guard) and _is_routing(guard):
+            self._spared.add(guard)
             return False
         if guard in receipt.guards and not receipt.doubt:
             self.waiting.add(guard)
@@ -108,7 +116,10 @@ class GuardRule:
             elif doubtful[step]:
                 yield step, True
             elif not tests[step] or self._is_unwanted(state, step, tests[step], handled):
+                self._offered.update(tests[step])
                 yield step, False
+            else:
+                self._spared.update(tests[step])
 
     def may_ask_the_dead(self, state: State, step: UnguardedStep) -> bool:
         """True if a step lacks a guard on who is up, in a state in which somebody may be down."""
@@ -131,7 +142,8 @@ class GuardRule:
         receipt = self.network.receipt(guard.action)
         if receipt.variables and not receipt.carriers and _FIELD_EQUATION.search(guard.text):
             return "the step does not name its message, so the adapter may have made one up"
-        if guard.reads & self.network.variables and not (guard.is_drawn or guard.is_negation):
+        network = self.network.variables | receipt.variables
+        if guard.reads & network and not (guard.is_drawn or guard.is_negation):
             return "the guard may be an assumption about the network"
         return ""
 

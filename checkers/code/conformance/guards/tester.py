@@ -57,6 +57,8 @@ def check_guards(
     deadline: Deadline,
 ) -> GuardCoverage:
     """Test the guards for some claims, or all, in about so many steps. Raises KeyboardInterrupt."""
+    if not len(explored.initial):
+        return GuardCoverage()
     instance = explored.instance
     rule = GuardRule(explored, Assumptions.of(adapter))
     semantics = unguarded(instance, rule.may_drop)

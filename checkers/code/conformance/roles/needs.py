@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.harness.designs import state_like
-from quorate.harness.in_flight import joined, replaced, singles, without_messages
+from quorate.harness.in_flight import joined, replaced, singles
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
 from quorate.language.values.core import State, Value
@@ -18,13 +18,13 @@ _STEPS = 16  # of an action, that are tried
 
 
 class StepNeeds:
-    """The trials on one instance, which has the `start` state."""
+    """The trials on one instance, which has the `start` state and these `empty` variables."""
 
-    def __init__(self, instance: Instance, start: State) -> None:
+    def __init__(self, instance: Instance, start: State, empty: Mapping[str, Value]) -> None:
         self._semantics = observable(instance)
         self._names = [variable.name for variable in instance.ir.variables]
         self._start = dict(zip(self._names, start, strict=True))
-        self._empty = {name: without_messages(value) for name, value in self._start.items()}
+        self._empty = empty
         self._own_start = state_like(self._semantics, start)
 
     def variables(self, steps: Sequence[SampledStep], among: Collection[str]) -> frozenset[str]:

@@ -21,7 +21,6 @@ from quorate.language.guards import Guard
 from quorate.language.instance import Instance
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
-from quorate.traces.formatting import is_record
 
 from .messages import differs_in_content, is_compound, looks_like_message, named_message
 from .needs import StepNeeds, some
@@ -35,13 +34,15 @@ _ALIKE = 8  # other messages that are tried in place of a step's own
 class Receipt:
     """The `variables` in which an action waits for messages, and the `guards` that were seen to.
 
-    The `carriers` are the positions of those that hold its argument. It `consumes` if it takes
-    messages out. A `doubt` says why its waiting guards may be up to the code all the same,
-    as when they have `refused` some steps for the content of a message.
+    The `holders` are those that hold its argument, each with its position. They are `carriers` if
+    they are known to be a network. It `consumes` if it takes messages out. A `doubt` says why its
+    waiting guards may be up to the code all the same, as when they have `refused` some steps for
+    the content of a message.
     """
 
     variables: frozenset[str] = frozenset()
     guards: frozenset[Guard] = frozenset()
+    holders: tuple[tuple[str, int], ...] = ()
     carriers: frozenset[int] = frozenset()
     consumes: bool = False
     refused: tuple[Label, ...] = ()
@@ -82,7 +83,10 @@ class Network:
     def waits(self, guard: Guard, state: State, label: Label) -> bool:
         """True if a guard of a step waits for a message."""
         receipt = self.receipt(label.action)
-        return guard in receipt.guards or self.trials.waits(guard, state, label, receipt.variables)
+        if guard in receipt.guards or self.trials.waits(guard, state, label, receipt.variables):
+            return True
+        read = (state[at] for name, at in receipt.holders if name in guard.reads)
+        return any(named_message(label) not in messages_in(value) for value in read)
 
 
 def lossy_variables(
@@ -103,10 +107,11 @@ class _ReceiptFinder:
         assumptions: Assumptions,
     ) -> None:
         ir = instance.ir
-        self.trials = GuardTrials(instance)
+        seen = [start, *(step.after for steps in sample for step in steps)]
+        self.trials = GuardTrials(instance, seen)
         self._names = [variable.name for variable in ir.variables]
         self._steps = {steps[0].label.action: steps for steps in sample}
-        self._needs = StepNeeds(instance, start)
+        self._needs = StepNeeds(instance, start, self.trials.empty)
         self._named = frozenset(filter(assumptions.may_hold_messages, self._names))
         self._is_declared = assumptions.message_variables is not None
         self._has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
@@ -138,6 +143,7 @@ class _ReceiptFinder:
         return Receipt(
             variables=awaited,
             guards=guards,
+            holders=tuple((x, self._names.index(x)) for x in awaited & self._holding(steps)),
             carriers=frozenset(map(self._names.index, self._carriers(action))),
             consumes=any(self._taken(step, awaited) for step in steps),
             refused=refused,
@@ -163,14 +169,18 @@ class _ReceiptFinder:
         """The variables from which an action is known to take its messages."""
         kind = steps[0].label.kind
         named = self._needs.variables(steps, self._named)
-        holding = self._holding(steps)
-        if self._is_declared or (named and kind is Kind.DELIVER):
+        if self._is_declared:
             return named
+        holding = self._holding(steps)
         if kind is Kind.INTERNAL and not self._has_deliveries:
             return frozenset(x for x in named if x in holding or self._has_messages(x))
-        if kind is Kind.DELIVER and is_record(named_message(steps[0].label)):
-            return self._needs.variables(steps, holding)
-        return frozenset()
+        if kind is not Kind.DELIVER:
+            return frozenset()
+        has_message = is_compound(named_message(steps[0].label))
+        carrying = self._needs.variables(steps, holding) if has_message else frozenset()
+        if carrying and not named <= carrying:
+            return frozenset()  # The name of one variable and the content of another disagree.
+        return named or carrying
 
     def _guessed(self, steps: list[SampledStep]) -> frozenset[str]:
         """The variables in which any other action may wait for a message."""

@@ -271,6 +271,12 @@ def test_a_misspelt_message_variable_is_refused():
         run(Coordinator, Quorum, {"voters": 1}, message_variables=["mgs"])
 
 
+@pytest.mark.parametrize("adapter", [{"message_variables": 3}, {"trusted": None}])
+def test_a_declaration_that_lists_nothing_is_refused(adapter):
+    with pytest.raises(UsageError, match="has to be a tuple of names"):
+        run(Coordinator, Quorum, {"voters": 1}, **adapter)
+
+
 class Mirrors(Spec):
     primary_up: bool = True
     backup_up: bool = True
@@ -408,7 +414,39 @@ class Slot(Spec):
         return len(self.holders) <= 1
 
 
-@pytest.mark.parametrize("spec", [Ring, Slot])
+class FullSlot(Spec):
+    nodes: Nodes
+    wire: Token | None = Token(is_valid=True)
+    holders: set[Node] = set()
+
+    @deliver
+    def take(self, node: Node) -> None:
+        require(self.wire is not None)
+        self.wire = None
+        self.holders.add(node)
+
+    @invariant
+    def exclusive(self) -> bool:
+        return len(self.holders) <= 1
+
+
+class FullQueue(Spec):
+    nodes: Nodes
+    channel: list[str] = ["token"]
+    holders: set[Node] = set()
+
+    @deliver
+    def take(self, node: Node) -> None:
+        require(len(self.channel) > 0)
+        self.channel = []
+        self.holders.add(node)
+
+    @invariant
+    def exclusive(self) -> bool:
+        return len(self.holders) <= 1
+
+
+@pytest.mark.parametrize("spec", [Ring, Slot, FullSlot, FullQueue])
 def test_a_token_is_not_delivered_twice_and_its_guard_is_listed(spec):
     holders = []
 
@@ -420,3 +458,159 @@ def test_a_token_is_not_delivered_twice_and_its_guard_is_listed(spec):
     (guard,) = run(lambda: session([]), spec, {"nodes": 2}).guards
     assert max(holders) == 1
     assert (guard.action, guard.verdict.value) == ("take", "waiting")
+
+
+class Chat(Spec):
+    """`messages` is a store, and the network has another name."""
+
+    items: Nodes
+    messages: set[Node] = set()
+    bus: set[Parcel] = set()
+    read: set[Node] = set()
+
+    @request
+    def store(self, item: Node) -> None:
+        self.messages.add(item)
+
+    @action
+    def send(self, item: Node) -> None:
+        self.bus.add(Parcel(item))
+
+    @deliver
+    def take(self, parcel: Parcel) -> None:
+        require(parcel in self.bus and parcel.item in self.messages)
+        self.read.add(parcel.item)
+
+    @invariant
+    def only_known(self) -> bool:
+        return all(Parcel(item) in self.bus and item in self.messages for item in self.read)
+
+
+@pytest.mark.parametrize(
+    ("names", "expected"), [(None, ["undecided", "undecided"]), ("bus", ["missing"])]
+)
+def test_a_usual_name_does_not_hide_the_variable_that_has_the_message(names, expected):
+    result = run(lambda: Follower([]), Chat, {"items": 1}, message_variables=names)
+    assert list(verdicts(result).values()) == expected
+
+
+class Link(Spec):
+    nodes: Nodes
+    sent: set[Node] = set()
+    link: list[tuple[Node, bool]] = []
+    heard: set[Node] = set()
+
+    @action
+    def send(self, node: Node) -> None:
+        if node not in self.sent:
+            self.sent.add(node)
+            self.link.append((node, True))
+
+    @deliver
+    def take(self, message: tuple[Node, bool]) -> None:
+        require(len(self.link) > 0 and self.link[0] == message)
+        self.link = self.link[1:]
+        self.heard.add(message[0])
+
+    @invariant
+    def only_senders(self) -> bool:
+        return self.heard <= self.sent
+
+
+class PlainLink(Spec):
+    nodes: Nodes
+    sent: set[Node] = set()
+    link: list[Node] = []
+    heard: set[Node] = set()
+
+    @action
+    def send(self, node: Node) -> None:
+        if node not in self.sent:
+            self.sent.add(node)
+            self.link.append(node)
+
+    @deliver
+    def take(self, node: Node) -> None:
+        require(len(self.link) > 0 and self.link[0] == node)
+        self.link = self.link[1:]
+        self.heard.add(node)
+
+    @invariant
+    def only_senders(self) -> bool:
+        return self.heard <= self.sent
+
+
+@pytest.mark.parametrize("spec", [Link, PlainLink])
+def test_the_head_of_a_queue_is_not_replaced_by_a_message_that_nobody_sent(spec):
+    made_up = []
+
+    def apply(self, label, before, after):
+        if label.action == "take":
+            made_up.append(label.parameters[0][1] not in before["link"])
+        self.state = after
+
+    session = variant(Obedient, apply=apply)
+    result = run(lambda: session([]), spec, {"nodes": 2})
+    assert set(made_up) == {False}
+    assert result.agreement.value == "conforms"
+
+
+class Quota(Spec):
+    left: dict[tuple[bool, bool], int] = {(True, True): 10**12}
+    is_used: bool = False
+
+    @request
+    def use(self) -> None:
+        require(not self.is_used)
+        self.is_used = True
+        self.left[True, True] -= 1
+
+    @invariant
+    def once(self) -> bool:
+        return self.left[True, True] >= 10**12 - 1
+
+
+def test_a_large_number_under_a_pair_is_not_read_as_that_many_messages():
+    assert verdicts(run(lambda: Follower([]), Quota, {})) == {"use: not self.is_used": "missing"}
+
+
+@dataclass(frozen=True)
+class Answer:
+    kind: bool
+    is_granted: bool
+
+
+class Typed(Spec):
+    msgs: set[Answer] = set()
+    is_done: bool = False
+
+    @action
+    def answer(self, is_good: bool) -> None:
+        self.msgs.add(Answer(is_good, is_good))
+
+    @deliver
+    def take(self, message: Answer) -> None:
+        require(message in self.msgs and message.kind is True)
+        self.is_done = True
+
+    @invariant
+    def answered(self) -> bool:
+        return not self.is_done or Answer(kind=True, is_granted=True) in self.msgs
+
+
+class Shared(Typed):
+    @deliver
+    def take(self, message: Answer) -> None:
+        require(message in self.msgs and message.is_granted)
+        self.is_done = True
+
+    @deliver
+    def log(self, message: Answer) -> None:
+        require(message in self.msgs)
+
+
+@pytest.mark.parametrize(
+    ("spec", "guard"), [(Typed, "take: message.kind is True"), (Shared, "take: message.is_granted")]
+)
+def test_a_guard_that_seems_to_route_messages_is_listed(spec, guard):
+    assert "for another step" in reasons(run(lambda: Follower([]), spec, {}))[guard]

@@ -42,6 +42,11 @@ NODES = '{"a", "b"}'
 SET = "{}", r"NET \cup {M(n, b)}"
 TUPLES = "{}", r'NET \cup {<<"vote", n, b>>}'
 BAG = "<<>>", "NET @@ (M(n, b) :> 1)"
+COUNTS = (
+    rf'[m \in [type: {{"vote"}}, src: {NODES}, ok: BOOLEAN] |-> 0]',
+    "[NET EXCEPT ![M(n, b)] = 1]",
+)
+GRID = rf"[n \in {NODES} |-> << << <<>> >> >>]", "[NET EXCEPT ![n][1][1] = Append(@, M(n, b))]"
 QUEUES = rf"[n \in {NODES} |-> <<>>]", "[NET EXCEPT ![n] = Append(@, M(n, b))]"
 SHAPES = {
     "argument": ("msgs", SET, "NET", "x.ok /\\ Count(x.src, NET)", "missing"),
@@ -73,6 +78,28 @@ SHAPES = {
         QUEUES,
         NODES,
         "~(NET[x] = <<>>) /\\ Head(NET[x]).ok /\\ Count(x, [NET EXCEPT ![x] = Tail(@)])",
+        "undecided",
+    ),
+    "bag-exists": (
+        "msgs",
+        BAG,
+        NODES,
+        r"(\E m \in DOMAIN NET: m.src = x /\ m.ok) /\ Count(x, NET)",
+        "undecided",
+    ),
+    "bag-quorum": (
+        "msgs",
+        BAG,
+        NODES,
+        rf"(\A n \in {NODES}: M(n, TRUE) \in DOMAIN NET) /\ Count(x, NET)",
+        "undecided",
+    ),
+    "counts": ("msgs", COUNTS, NODES, "NET[M(x, TRUE)] > 0 /\\ Count(x, NET)", "undecided"),
+    "grid": (
+        "chan",
+        GRID,
+        NODES,
+        "NET[x][1][1] # <<>> /\\ Head(NET[x][1][1]).ok /\\ Count(x, NET)",
         "undecided",
     ),
     "quorum": (
@@ -136,3 +163,10 @@ def test_beyond_asks_for_no_vote_that_was_not_cast(shape, is_doubted, tmp_path):
     result = conformed(tmp_path, shape, 'Receive = "deliver"', stages=["transitions"], beyond=True)
     assert result.status is api.Status.HOLDS
     assert ("UNTESTED_GUARD" in {doubt.kind.name for doubt in result.doubts}) is is_doubted
+
+
+def test_a_module_without_initial_states_has_no_guards_to_test(tmp_path, monkeypatch):
+    monkeypatch.setitem(SHAPES, "none", ("msgs", (r"{} /\ FALSE", SET[1]), *SHAPES["argument"][2:]))
+    result = conformed(tmp_path, "none", "")
+    assert result.status is not api.Status.HOLDS
+    assert not result.evidence.result.guards
