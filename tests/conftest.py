@@ -22,7 +22,7 @@ from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
 from quorate.tests.clock import ManualClock
-from quorate.tests.depth import by_depth, set_depth
+from quorate.tests.depth import by_depth, cases_to_run, set_depth
 from quorate.tests.forks import no_fork_beside_our_threads, threads_are_noted  # noqa: F401
 from quorate.tests.imports import forgetting
 from quorate.tests.tiers import needs
@@ -159,6 +159,15 @@ def package_index():
 
 def pytest_make_collect_report(collector):
     return on_large_stack(runner.pytest_make_collect_report, collector)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_pycollect_makeitem(obj):
+    """Apply `shallow_cases`."""
+    items = yield
+    if not isinstance(items, list):
+        return items
+    return cases_to_run(obj, {item.name.partition("[")[2][:-1]: item for item in items})
 
 
 def pytest_collection_finish() -> None:

@@ -3,11 +3,13 @@
 A test says what it takes at either depth, and never asks which one it is: `tests/meta` holds that.
 """
 
-from collections.abc import Iterable
+import re
+from collections.abc import Callable, Iterable
 from typing import TypeVar
 
 T = TypeVar("T")
 
+_NAMES = "shallow_cases"
 _deep = False
 
 
@@ -34,3 +36,33 @@ def sample(cases: Iterable[T], count: int) -> list[T]:
     every = list(cases)
     few = min(count, len(every))
     return by_depth([every[at * len(every) // few] for at in range(few)], every)
+
+
+def shallow_cases(*names: str) -> Callable[[T], T]:
+    """Decorate a test: a shallow run takes only the cases with these ids.
+
+    `*` stands for any text. An id that matches no case stops the run, at either depth.
+    """
+    if not names:
+        raise ValueError("a shallow run on no case cannot fail")
+
+    def note(test: T) -> T:
+        vars(test)[_NAMES] = names
+        return test
+
+    return note
+
+
+def cases_to_run(test: object, cases: dict[str, T]) -> list[T]:
+    """Choose among the cases of a test, given by their ids. Called by `conftest.py`."""
+    names = getattr(test, _NAMES, None)
+    if names is None:
+        return list(cases.values())
+    chosen = set()
+    for name in names:
+        pattern = ".*".join(map(re.escape, name.split("*")))
+        found = {case_id for case_id in cases if re.fullmatch(pattern, case_id)}
+        if not found:
+            raise ValueError(f"no case has the id {name!r}: {', '.join(cases)}")
+        chosen |= found
+    return [case for case_id, case in cases.items() if _deep or case_id in chosen]

@@ -33,8 +33,6 @@ FLAWED = {
 }
 """The traces of flaws that a core has a switch for."""
 SAMPLE = [
-    "raft/R22-ack-own-last-index.itf.json",
-    "two-phase-commit/C08-missing-vote.itf.json",
     "sharding/transfer-sent-once.itf.json",
     "lock-service/K02-token-not-persisted.itf.json",
 ]

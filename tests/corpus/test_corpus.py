@@ -44,7 +44,7 @@ def recorded(model: str) -> list[str]:
 
 
 # One test for all replays of a trace: to translate its spec takes longer than to replay it.
-@pytest.mark.parametrize("name", by_depth(sample(ONE_OF_EACH.values(), 10), [*EXPECTED]))
+@pytest.mark.parametrize("name", by_depth(sample(ONE_OF_EACH.values(), 5), [*EXPECTED]))
 def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_the_code(
     name: str, request: pytest.FixtureRequest
 ) -> None:

@@ -15,7 +15,7 @@ from quorate.harness.sessions import InProcess
 from quorate.harness.simulation import simulate
 from quorate.implementations.three_phase_commit.messages import FLAWS
 from quorate.language import Instance
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -70,6 +70,11 @@ WALKS = [
 ]
 
 
+@shallow_cases(
+    "two-phase-commit-forwarding",
+    "three-phase-commit-system/partitions",
+    "three-phase-commit-quorum/correct",
+)
 @pytest.mark.parametrize(("model", "settings", "flaws", "walks", "steps"), WALKS)
 def test_the_other_cores_follow_random_walks(model, settings, flaws, walks, steps) -> None:
     check_walks(*pair(model, settings, flaws), walks, steps)

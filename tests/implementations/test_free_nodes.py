@@ -11,7 +11,7 @@ from quorate.harness.simulation.steps import CrashPoint
 from quorate.implementations.paxos.nodes import PaxosNode
 from quorate.implementations.raft.nodes import RaftNode
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 
 @pytest.mark.parametrize("case", USUAL_CASES, ids=str)
@@ -23,6 +23,7 @@ def test_a_right_core_is_quiet_and_reports_all_that_is_needed(case):
     assert result.settled
 
 
+@shallow_cases("paxos-system-accept_without_check-P1a", "multi-paxos-*", "two-phase-*")
 @pytest.mark.parametrize(
     ("model", "flaw", "failure"),
     [

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.nodes.libraries import NODES, RELEASES, campaign, folder_of
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 RAFTOS, OLD_SYNCOBJ, NEW_SYNCOBJ = RELEASES
 PROVEN = {
@@ -37,6 +37,7 @@ PROVEN = {
 }
 
 
+@shallow_cases("raftos==0.2.6", "pysyncobj==0.3.17")
 @pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_defects_show_without_quorate(release):
@@ -46,6 +47,7 @@ def test_the_defects_show_without_quorate(release):
     assert printed.split() == PROVEN[release]
 
 
+@shallow_cases("raftos==0.2.6-2-OneVotePerTerm")
 @pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize(
     ("release", "runs", "claims"),

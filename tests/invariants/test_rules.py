@@ -9,7 +9,7 @@ from quorate.api.catalog import registry
 from quorate.api.running.instances import under_python
 from quorate.language.observable import observable
 from quorate.language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.language.test_reported_twin import random_run
 
 PAXOS = {"proposers": 2, "acceptors": 1, "learners": 1, "values": 2, "ballots": 3}
@@ -48,6 +48,7 @@ def comparable(name, variable, value):
     return value
 
 
+@shallow_cases("paxos-system-*", "multi-paxos-*", "two-phase-*", "three-phase-*")
 @pytest.mark.parametrize(
     ("name", "parameters", "derived"),
     [

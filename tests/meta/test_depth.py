@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from quorate.tests import depth
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, cases_to_run, sample, shallow_cases, when_deep
 
 TESTS = Path(__file__).parents[1]
-CHOICES = {"by_depth", "sample", "when_deep"}
+CHOICES = {"by_depth", "sample", "shallow_cases", "when_deep"}
 SKIPS = {"skip", "skipif", "xfail", "importorskip"}
 
 
@@ -106,3 +106,21 @@ def test_a_shallow_form_that_runs_nothing_is_refused_at_either_depth(deep, monke
 def test_each_depth_takes_its_cases(deep, taken, monkeypatch):
     monkeypatch.setattr(depth, "_deep", deep)
     assert (by_depth(1, 9), when_deep(7, 8), sample(range(9), 3), sample([0], 3)) == taken
+
+
+@pytest.mark.parametrize(("deep", "taken"), [(False, [1, 3]), (True, [1, 2, 3])])
+def test_named_cases_are_the_shallow_ones_and_a_stale_name_is_refused(deep, taken, monkeypatch):
+    monkeypatch.setattr(depth, "_deep", deep)
+    cases = {"raft-2": 1, "raft-3": 2, "paxos-2": 3}
+    assert cases_to_run(shallow_cases("*-2")(lambda: None), cases) == taken
+    assert cases_to_run(lambda: None, cases) == [1, 2, 3]
+    with pytest.raises(ValueError, match="no case has the id 'raft'"):
+        cases_to_run(shallow_cases("paxos-2", "raft")(lambda: None), cases)
+    with pytest.raises(ValueError, match="cannot fail"):
+        shallow_cases()
+
+
+@shallow_cases("shallow")
+@pytest.mark.parametrize("case", ["shallow", "further"])
+def test_the_collection_leaves_further_cases_to_a_deep_run(case, pytestconfig):
+    assert case == "shallow" or pytestconfig.getoption("--deep")

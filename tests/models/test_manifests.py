@@ -71,7 +71,7 @@ VIOLATED = instances(
 )
 
 
-@pytest.mark.parametrize(("model", "entry"), sample(COUNTED, 8))
+@pytest.mark.parametrize(("model", "entry"), sample(COUNTED, 4))
 def test_the_reference_search_agrees(model, entry):
     found = searched(model, entry.parameters, entry.flaws)
     counts = (found.distinct, found.generated, found.depth)

@@ -12,7 +12,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.harness.conformance import walk
 from quorate.language import instantiate
 from quorate.models.locks.service import LockService
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 from quorate.tests.implementations.conforming import check_walks, listed, pair
 from quorate.traces import TraceMeta
 
@@ -47,6 +47,7 @@ def test_the_numbers_of_the_code_rise_beyond_the_bounds_of_the_spec(name, highes
         assert highest(session) > before
 
 
+@shallow_cases("paxos-progress-*")
 @pytest.mark.parametrize(
     ("model", "settings"),
     [

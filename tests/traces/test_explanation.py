@@ -11,7 +11,7 @@ import pytest
 
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import instantiate
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.traces.claims_of_all_forms import Cluster, Entry, PlainCluster
 from quorate.traces.claims.explanation import explain, explain_violation
 from quorate.traces.claims.properties import property_values
@@ -83,6 +83,7 @@ def changed(spec, nodes, state, lines, random):
     return made
 
 
+@shallow_cases("Cluster")
 @pytest.mark.parametrize("spec", [Cluster, PlainCluster])
 def test_changing_only_unmarked_values_leaves_a_claim_false(spec):
     instance = instance_of(spec)

@@ -12,7 +12,7 @@ from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import CheckSettings, resolve_settings, with_defaults
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 
 MODELS = {name: registry.from_manifest(one) for name, one in registry.manifests().items()}
 NOT_ALONE = {
@@ -57,6 +57,7 @@ def states(out: str) -> str:
     return out.splitlines()[2].partition(", depth")[0]
 
 
+@shallow_cases("two-phase-*")
 @pytest.mark.parametrize(
     ("model", "flaw", "said", "found"),
     [

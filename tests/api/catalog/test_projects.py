@@ -10,6 +10,7 @@ import pytest
 from quorate.api.catalog import registry
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
+from quorate.tests.depth import shallow_cases
 
 PROJECT = '[tool.quorate]\nmanifests = ["specs"]\n'
 CODE = '\n[[implementations]]\nname = "real"\nadapter = "lock_adapter:Adapter"\n'
@@ -25,6 +26,7 @@ def project(quorate: Quorate) -> Path:
     return write(Path(), "pyproject.toml", PROJECT).absolute().parent
 
 
+@shallow_cases("src/inner")
 @pytest.mark.parametrize("folder", [".", "specs", "src/inner"])
 def test_every_command_knows_the_names_of_a_project(
     quorate: Quorate, project: Path, folder: str, monkeypatch: pytest.MonkeyPatch

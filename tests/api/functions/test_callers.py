@@ -21,6 +21,7 @@ from quorate.language.cpython import failures
 from quorate.tests.api.functions.test_commands_agree import KEEPS_HOLDERS, MIRROR
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.depth import shallow_cases
 
 BROKEN_SERVER = edited(FILES["server.py"], KEEPS_HOLDERS[1:])
 ALWAYS_IMPATIENT = edited(FILES["lease.py"], ("self.impatient and ", ""))
@@ -100,6 +101,9 @@ def in_a_task(call):
     return asyncio.run(main())
 
 
+@shallow_cases(
+    "plainly-Control.IN_PROCESS", "in_a_thread-Control.SCHEDULED", "in_a_task-Control.IN_PROCESS"
+)
 @pytest.mark.parametrize("control", [Control.IN_PROCESS, Control.SCHEDULED])
 @pytest.mark.parametrize("called", [plainly, in_a_thread, in_a_task])
 def test_objects_that_no_file_names_are_checked_tested_and_replayed(called, control):
@@ -179,6 +183,7 @@ def test_other_threads_print_and_log_while_a_spec_may_not(capsys, caplog):
     assert caplog.messages == ["other"]
 
 
+@shallow_cases("True")
 @pytest.mark.parametrize("imported_first", [False, True])
 def test_a_call_sees_the_files_as_they_are_now(imported_first):
     own = importlib.import_module("adapter") if imported_first else None
@@ -193,6 +198,7 @@ def test_a_call_sees_the_files_as_they_are_now(imported_first):
     assert own in (None, sys.modules.get("adapter"))
 
 
+@shallow_cases("True")
 @pytest.mark.parametrize("imported_first", [False, True])
 def test_projects_may_have_modules_of_the_same_names(imported_first):
     make_project("../other", server=BROKEN_SERVER)

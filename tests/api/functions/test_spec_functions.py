@@ -17,6 +17,7 @@ from quorate.language import Spec, action, invariant, require
 from quorate.tests.cli.commands.test_bisect import cache, trace  # noqa: F401
 from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.depth import shallow_cases
 
 RATES = {"enter": timedelta(minutes=3), "leave": "1 min"}
 
@@ -117,6 +118,7 @@ def test_an_exception_of_the_callback_is_not_taken_for_an_interrupt(member):
         api.mutate("lease", progress=stop)
 
 
+@shallow_cases("adapter-server")
 @pytest.mark.parametrize(("module", "name"), [("adapter", "server"), ("other", "other.py:Adapter")])
 def test_the_class_of_an_adapter_runs_the_mutated_code(member, module, name):
     write(Path(), "other.py", FILES["adapter.py"])

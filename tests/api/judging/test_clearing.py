@@ -13,7 +13,7 @@ from quorate.api.functions.bisect import _attempt
 from quorate.api.running.replay import load
 from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 
 
 @pytest.mark.parametrize(
@@ -281,6 +281,7 @@ def test_the_answer_to_an_option_that_the_flaw_adds_decides(quorate, slot, evide
     assert (ran.status, ran.json["traces"][0]["evidence"]) == (evidence != "correct", evidence)
 
 
+@shallow_cases("steps1-*")
 @pytest.mark.parametrize(
     ("steps", "is_bad", "verdict", "in_report"),
     [
@@ -308,6 +309,13 @@ def test_the_other_commands_and_the_fixture_agree(quorate, steps, is_bad, verdic
     assert ("does not have" in page) == (is_bad is False)
 
 
+@shallow_cases(
+    "*-the code violates no_new_money-compiled",
+    "*-the code only differs from the spec-uncompiled",
+    "*-1 cannot be judged without noted-compiled",
+    "*-the code may violate-uncompiled",
+    "*-no invariant can be judged-compiled",
+)
 @pytest.mark.parametrize("spec", [SPEC, edited(SPEC, UNCOMPILED)], ids=["compiled", "uncompiled"])
 @pytest.mark.parametrize(
     ("steps", "hidden", "verdict", "words"),

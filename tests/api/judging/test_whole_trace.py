@@ -10,7 +10,7 @@ from quorate import api
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import Status
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 
 INVOICES = """
 from quorate.language import Spec, crash, flaw, invariant, request, require
@@ -149,6 +149,7 @@ def shop(quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached")
     write(Path(), "pyproject.toml", f"[tool.quorate]\nstrict = {str(strict).lower()}\n")
 
 
+@shallow_cases("1-SCHEDULED-shown0-*", "1-IN_PROCESS-*", "'done'-*")
 @pytest.mark.parametrize(
     ("quote", "control", "shown", "strict", "evidence"),
     [
@@ -174,6 +175,7 @@ def campaign(stages):
     return result, [(doubt.kind, doubt.subject) for doubt in result.doubts if doubt.kind in kinds]
 
 
+@shallow_cases("1-transitions--False", "1-transitions--True", "min(self.price, 2)-larger--True")
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(
     ("quote", "stage", "more"),

@@ -14,7 +14,7 @@ from quorate.harness.lockstep import line_tracing
 from quorate.tests.api.running.test_causes import ADAPTER, CODE, SPEC
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -30,6 +30,7 @@ def _named(text: str) -> list[tuple[str, int]]:
     return [(file, int(line)) for file, line in NAMED.findall(text)]
 
 
+@shallow_cases("stock/read_before_lock-overlaps-1")
 @pytest.mark.parametrize(
     ("name", "stage", "rank"),
     [

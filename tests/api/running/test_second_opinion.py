@@ -18,6 +18,7 @@ from quorate.language.cpython.views import ObjectViewFactory
 from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.checkers.specs.cpython.specs import source
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import shallow_cases
 from quorate.tests.generated.sources import loaded
 from quorate.traces.differences import differences
 
@@ -426,6 +427,7 @@ claim: not self.b
 BRIEFLY = "--confirm", "1e-9"
 
 
+@shallow_cases("", "--engine bmc", "--engine stateful --seeds 2")
 @pytest.mark.parametrize(
     "words",
     [
@@ -547,6 +549,7 @@ def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(confir
     assert (ran.status, "Python may share" in ran.out) == (0, True)
 
 
+@shallow_cases("comparison-plain", "search-symmetry")
 @pytest.mark.parametrize("words", [(), ("--symmetry",)], ids=["plain", "symmetry"])
 @pytest.mark.parametrize("ends_first", ["comparison", "search"])
 def test_the_shortest_run_to_each_branch_is_followed(check, monkeypatch, words, ends_first):

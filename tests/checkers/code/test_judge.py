@@ -26,7 +26,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import instantiate
 from quorate.language.observable import observable
 from quorate.language.values.labels import Label
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 
 
 class Account(Spec):
@@ -105,6 +105,7 @@ def explained_states(history):
                 yield state[0], 0 if open_calls else state[1]
 
 
+@shallow_cases("instantiate")
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_it_agrees_with_a_brute_force_search(make):
     judge = Judge(observable(make(Account)))

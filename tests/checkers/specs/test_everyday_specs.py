@@ -6,8 +6,10 @@ from quorate.api.catalog.registry import find
 from quorate.api.running.instances import build
 from quorate.benchmarks.everyday import SMALL
 from quorate.benchmarks.measure import explored
+from quorate.tests.depth import shallow_cases
 
 
+@shallow_cases("percolator", "gossip", "lease_cache")
 @pytest.mark.parametrize("name", SMALL)
 def test_a_small_instance_holds_and_has_its_counts(name):
     workload = SMALL[name]

@@ -32,7 +32,7 @@ from quorate.implementations.raft.adapter import RaftSession
 from quorate.language import instantiate
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.harness.simulation.seen import Direct, Seen
 from quorate.traces.claims.hidden_values import UNSEEN, with_placeholders
 from quorate.traces.partial_states import IGNORE
@@ -66,6 +66,7 @@ def first_failing(
     return None
 
 
+@shallow_cases("raft-30-700", "two-phase-commit-system-60-100")
 @pytest.mark.parametrize(
     ("name", "seeds", "events"),
     [

@@ -19,9 +19,10 @@ from quorate.implementations.batch.messages import (
     Lost,
 )
 from quorate.runtime.contract import LocalError, ProtocolError, Received
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 
 
+@shallow_cases("--set workers=1 -*")
 @pytest.mark.parametrize(
     "options",
     [

@@ -10,7 +10,7 @@ from quorate.implementations.gfs.adapter import RECORDS, disk_after, filled
 from quorate.implementations.gfs.events import SendData
 from quorate.implementations.gfs.messages import Collect
 from quorate.runtime.contract import Clock, Persist
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
 FAULTS = Faults(loss=0.05, duplicate=0.1, slow=0.05, stale=0.02, crash=1.5, partition=0.5)
@@ -123,6 +123,7 @@ def test_acknowledged_records_are_read_and_end_with_three_copies(servers):
     assert any(run.damaged and run.expected for run in runs)
 
 
+@shallow_cases("no_chunk_version", "ack_before_all_replicas")
 @pytest.mark.parametrize(
     "flaw", ["no_chunk_version", "ack_before_all_replicas", "recovery_picks_stale"]
 )

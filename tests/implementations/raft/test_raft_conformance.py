@@ -17,7 +17,7 @@ from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -238,6 +238,9 @@ WALKS = [
 ]
 
 
+@shallow_cases(
+    "raft/four", "raft-sessions/correct", "raft-snapshots/correct", "raft/vote_not_persisted"
+)
 @pytest.mark.parametrize(("model", "settings", "flaws", "walks", "steps"), WALKS)
 def test_the_core_follows_random_walks(
     model: str, settings: str, flaws: str, walks: int, steps: int

@@ -7,7 +7,7 @@ import pytest
 from quorate.implementations import zab as core
 from quorate.implementations.zab.adapters.cluster import ZabCluster
 from quorate.implementations.zab.disk import last_zxid
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 FAULTS = replace(ROUGH, crash=2, stale=0.05, slow=0.03, partition=1)
@@ -99,6 +99,7 @@ def test_order_and_progress_with_snapshots(servers, diff):
     assert sum(Compacting.run(seed, servers, FAULTS, diff=diff).installed for seed in range(seeds))
 
 
+@shallow_cases("3-True", "4-False")
 @pytest.mark.parametrize(
     ("servers", "diff"), [(1, True), (2, True), (3, True), (3, False), (4, False), (5, True)]
 )

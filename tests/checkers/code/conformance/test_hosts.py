@@ -11,7 +11,7 @@ from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.language.instance import Instance, instantiate
 from quorate.tests.checkers.code.interleaving.conftest import folders_in_memory, intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 __all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
 
@@ -45,7 +45,7 @@ def reason(found):
 
 RESTARTS = "replace", "reset", "renew_part", "renew_plain_part", "nothing"
 EVERY_WAY = [*product(RESTARTS, [True, False], ["Till", "Uncompiled"])]
-SOME_WAYS = [("renew_part", False, "Till"), ("nothing", True, "Uncompiled")]
+SOME_WAYS = [("renew_part", False, "Uncompiled")]
 
 
 @pytest.mark.parametrize(("restart", "hosts", "spec"), by_depth(SOME_WAYS, EVERY_WAY))
@@ -71,6 +71,9 @@ def test_a_record_for_an_invariant_may_come_late(tested, hosts, spec):
     assert (status, kinds(found)) == (0, set()), found["groups"]
 
 
+@shallow_cases(
+    "InABackgroundTask-the step half done", "TwoCommits-before a commit to SQLite", "UnsyncedFile-*"
+)
 @pytest.mark.parametrize(
     ("service", "words"),
     [
@@ -92,6 +95,7 @@ def test_a_declared_host_crashes_at_the_points_of_all_that_it_owns(quorate, test
     assert quorate("replay", found["groups"][0]["trace"], "--against", wrong).status == 1
 
 
+@shallow_cases("OneCallOfAnotherHost", "OneCommit", "HoldsTheFileLock")
 @pytest.mark.parametrize(
     "service",
     [
@@ -124,6 +128,7 @@ def test_a_step_that_no_crash_struck_is_a_doubt(tested, options, doubt):
     assert doubt in kinds(found), found
 
 
+@shallow_cases("OneCommit-*", "TwoCommits-*")
 @pytest.mark.parametrize("hosts", [False, *when_deep(True)])
 @pytest.mark.parametrize(
     ("service", "status", "doubts"),
@@ -190,6 +195,7 @@ def test_a_saved_loss_shows_again_once_the_adapter_declares_hosts(quorate, teste
     assert [quorate("replay", trace, "--against", x).status for x in adapters] == [1, 0]
 
 
+@shallow_cases("True")
 @pytest.mark.parametrize("hosts", [True, False])
 def test_a_saved_crash_shows_again_once_its_point_has_moved(quorate, tested, hosts):
     trace = tested("TwoCommits", hosts=hosts)[1]["groups"][0]["trace"]
@@ -240,6 +246,7 @@ def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, i
     assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.tears)) == (is_right, True)
 
 
+@shallow_cases("TwoCommits-OneCommit")
 @pytest.mark.parametrize(
     ("wrong", "right"), [("TwoCommits", "OneCommit"), ("WritesInPlace", "SyncedFile")]
 )

@@ -36,6 +36,7 @@ from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.conformance.test_larger import made
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.depth import shallow_cases
 from quorate.traces.trace import Outcome
 
 __all__ = ["intercepted_once"]
@@ -155,6 +156,7 @@ def larger(code, make=instantiate, threshold=0, spec=Counter, runs=24):
     )
 
 
+@shallow_cases("Counters-under_cpython", "SweepsOne-instantiate")
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 @pytest.mark.parametrize("code", [Counters, SweepsOne])
 def test_a_shared_step_may_serve_all_keys_or_some(code, make):
@@ -162,6 +164,7 @@ def test_a_shared_step_may_serve_all_keys_or_some(code, make):
     assert (found.finding, found.omissions, found.keys) == (None, (), 3)
 
 
+@shallow_cases("DropsOthers-*", "ReadsHighest-*", "ReadsOnePage-*")
 @pytest.mark.parametrize(
     ("code", "threshold", "actions"),
     [
@@ -206,6 +209,7 @@ class ClearsAtSweep(Counters):
         self.counts.clear()
 
 
+@shallow_cases("GuardedSweep-ClearsAtSweep")
 @pytest.mark.parametrize(
     ("spec", "code"), [(GuardedReboot, ClearsAtReboot), (GuardedSweep, ClearsAtSweep)]
 )

@@ -34,7 +34,7 @@ from quorate.language.instance import instantiate
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 from quorate.traces.trace import Outcome
 
 __all__ = ["intercepted_once"]
@@ -263,6 +263,7 @@ class NarrowRead(Ballot):
     read: Annotated[int, between(0, 2)] = 0
 
 
+@shallow_cases("ShortLog- --property is_short-interpreted", "NarrowRead--compiled")
 @pytest.mark.parametrize("runs", [12, 60], ids=["interpreted", "compiled"])
 @pytest.mark.parametrize(("spec", "end"), [(ShortLog, " --property is_short"), (NarrowRead, "")])
 def test_a_failure_of_the_spec_is_a_doubt_with_its_command(spec, end, runs):

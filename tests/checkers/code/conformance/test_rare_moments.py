@@ -8,7 +8,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
@@ -173,6 +173,7 @@ def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server
     assert replayed(quorate, found) == 1
 
 
+@shallow_cases("compiled")
 @pytest.mark.parametrize(
     ("server", "stage", "spec"),
     [
@@ -274,6 +275,7 @@ class CannotLose(Right):
 """
 
 
+@shallow_cases("SweepsWithoutLock-*", "SendsOnce-larger-1-with lossy=true", "CannotLose-*")
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [

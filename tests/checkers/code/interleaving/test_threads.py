@@ -17,13 +17,19 @@ from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessPool
 from quorate.tests.checkers.code.interleaving import threaded
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 
 def search(program, schedules=600, **options):
     return interleave(program, schedules=schedules, workers=1, time_limit=60, **options)
 
 
+@shallow_cases(
+    "split_lock-AssertionError",
+    "lost_update-AssertionError",
+    "forgotten_job-*",
+    "failing_callback-*",
+)
 @pytest.mark.parametrize(
     ("name", "failure"),
     [
@@ -72,6 +78,7 @@ def test_the_exception_of_an_awaited_job_is_retrieved():
     assert (bool(found), "ValueError" in str(found)) == (True, False), str(found)
 
 
+@shallow_cases("among all objects")
 @pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
 def test_locks_that_were_made_on_import_wait_in_virtual_time(few, monkeypatch):
     monkeypatch.setattr(intercepting, "_FEW", few)

@@ -7,7 +7,7 @@ from quorate.benchmarks.nodes.cores import CoreCase
 from quorate.checkers.code.nodes import campaign, search
 from quorate.checkers.code.nodes.waypoints import Likeness, waypoints_of
 from quorate.implementations.raft.nodes import RaftNode
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 
 @pytest.fixture(scope="module")
@@ -29,6 +29,7 @@ def replayed(trace, flaws, servers=None):
         return campaign.replay_trace(tester, "trace", trace)
 
 
+@shallow_cases("R08", "R16")
 @pytest.mark.parametrize(
     "name", ["R01", "R08", "R16", "R25", *when_deep("R07", "R10", "R11", "R18", "R22", "R26")]
 )

@@ -26,6 +26,7 @@ from quorate.language import (
     step_property,
 )
 from quorate.language.values.core import FrozenMap, State
+from quorate.tests.depth import shallow_cases
 from quorate.traces.claims.hidden_values import with_placeholders
 from quorate.traces.trace import TraceMeta
 
@@ -79,6 +80,7 @@ class Kept:
         return changes
 
 
+@shallow_cases("raft", "two-phase-commit-system", "multi-paxos")
 @pytest.mark.parametrize("name", SPECS)
 def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
     """On runs of the spec, into which values of other runs are mixed so that properties break."""

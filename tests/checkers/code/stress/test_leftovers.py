@@ -13,7 +13,7 @@ import pytest
 
 from quorate.support.supervisor import descendants
 from quorate.tests.checkers.code.stress.runs import wait_for
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import shallow_cases, when_deep
 
 NODE = """
 import os, socket, sys, time
@@ -54,6 +54,7 @@ def state(process):
         return "Z"
 
 
+@shallow_cases("9")
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, *when_deep(signal.SIGINT)])
 def test_daemons_of_nodes_and_clients_end_with_the_command(number, tmp_path):
     (tmp_path / "node.py").write_text(NODE)

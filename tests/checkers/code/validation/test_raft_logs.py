@@ -17,7 +17,7 @@ from quorate.api.running.instances import build
 from quorate.checkers.code.validation import EventOrder, Validation, Verdict, read_log, validate
 from quorate.implementations.raft import RaftFlaw
 from quorate.language.instance import Instance
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
 from quorate.tests.implementations.raft.logged import event_log
 
 EVENTS = 1500
@@ -57,6 +57,7 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     assert (found.verdict, found.order) == (Verdict.VALID, EventOrder.CLOCK)
 
 
+@shallow_cases("vote_not_recorded---", "ack_own_last_index---")
 @pytest.mark.parametrize(
     ("flaw", "seed", "action", "difference"),
     [

@@ -36,7 +36,7 @@ from quorate.tests.checkers.code.validation.brute import (
     scattered,
     walk,
 )
-from quorate.tests.depth import sample
+from quorate.tests.depth import sample, shallow_cases
 
 Case = tuple[type[Spec], dict[str, Any], frozenset[str]]
 
@@ -138,6 +138,7 @@ def test_logs_that_name_few_nodes_are_judged_as_by_the_twin(name: str) -> None:
     assert min(met[Verdict.VALID], met[Verdict.INVALID]) >= 5
 
 
+@shallow_cases("all steps are logged")
 @pytest.mark.parametrize("name", ["all steps are logged", "expiry is not logged"])
 def test_clocks_allow_the_orders_that_the_twin_finds(name: str) -> None:
     instance = built(name)

@@ -17,7 +17,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.specs.cpython.specs import checked, outcome
 from quorate.tests.checkers.specs.explorer.test_progress_twin import differences
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth, sample, shallow_cases
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_source
 from quorate.tests.generated.lists import list_source
@@ -88,6 +88,7 @@ def test_generated_specs_take_the_steps_that_cpython_takes(generator, seed):
     assert (opinion.difference, opinion.obstacle) == ("", "")
 
 
+@shallow_cases("5", "24")
 @pytest.mark.parametrize("seed", [5, 18, 19, 24, 48])
 def test_claims_of_progress_fare_as_their_definitions_say(seed):
     with loaded(progress_source(seed)) as spec:

@@ -60,7 +60,7 @@ def assert_like_a_whole_module(spec):
         assert getattr(in_units, name) == getattr(whole, name)
 
 
-@pytest.mark.parametrize("seed", sample(range(100), 4))
+@pytest.mark.parametrize("seed", sample(range(100), 2))
 @pytest.mark.parametrize("small_edit", [0, sys.maxsize], ids=["quick", "medium"])
 def test_actions_that_only_move_are_not_compiled_again(seed, small_edit, built, monkeypatch):
     monkeypatch.setattr(units, "_SMALL_EDIT", small_edit)

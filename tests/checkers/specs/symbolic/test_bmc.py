@@ -98,7 +98,7 @@ def two_phase_commit(instance: str = "rms-3") -> Instance:
     return instance_of(model, model.instance(instance))[0]
 
 
-@pytest.mark.parametrize(("model", "entry"), sample(flawed(), 6), ids=lambda one: one.name)
+@pytest.mark.parametrize(("model", "entry"), sample(flawed(), 3), ids=lambda one: one.name)
 def test_flaws_are_found_at_the_same_length(model: Model, entry: InstanceEntry) -> None:
     found = agreed(model, entry, DEPTH).bounded
     if entry.length is not None and entry.length <= DEPTH and entry.violates in found.properties:

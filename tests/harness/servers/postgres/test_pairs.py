@@ -127,7 +127,7 @@ def scheduled_outcomes(program):
 @pytest.mark.parametrize(
     ("name", "level"),
     by_depth(
-        [("nowait", LEVELS[0]), ("upsert", LEVELS[2])],
+        [("upsert", LEVELS[2])],
         [(name, level) for name in PAIRS for level in LEVELS],
     ),
 )

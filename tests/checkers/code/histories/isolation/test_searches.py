@@ -18,7 +18,7 @@ from quorate.tests.checkers.code.histories.isolation.test_levels import (
     has_times,
     small,
 )
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 
 SESSION_SNAPSHOT, SESSION_SERIAL = brute_force.SESSION_LEVELS
 
@@ -41,6 +41,7 @@ def regrouped(events, random):
     return found
 
 
+@shallow_cases("True-True", "False-False")
 @pytest.mark.parametrize("lists", [True, False])
 @pytest.mark.parametrize("propagating", [True, False])
 def test_all_levels_are_those_that_brute_force_finds(lists, propagating, monkeypatch):

@@ -11,7 +11,7 @@ from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.reduction import enumeration
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.tests.checkers.code.interleaving.threaded import together
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 STARTED = []
 
@@ -32,6 +32,7 @@ def around_a_lock(threads):
     assert total == [threads]
 
 
+@shallow_cases("3-6-True")
 @pytest.mark.parametrize(
     ("threads", "orders", "lines"), [(4, 24, False), (3, 6, True), *when_deep((5, 120, True))]
 )

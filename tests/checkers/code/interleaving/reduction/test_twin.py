@@ -6,7 +6,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.reduction import sources
 from quorate.tests.checkers.code.interleaving.reduction.searches import Outcomes, in_a_fork
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 
 def compare(source, *, lines, most):
@@ -60,6 +60,16 @@ def test_statements_that_do_not_commute_run_in_both_orders(family):
     assert not missed
 
 
+@shallow_cases(
+    "variables",
+    "classes",
+    "lists",
+    "other collections",
+    "iteration",
+    "locks",
+    "conditions",
+    "queues",
+)
 @pytest.mark.parametrize("family", sources.FAMILIES)
 def test_generated_programs_have_the_same_outcomes(family):
     def compared(seed):

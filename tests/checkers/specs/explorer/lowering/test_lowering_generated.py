@@ -28,7 +28,7 @@ def test_compiled_specs_step_as_the_evaluator_says(start: int) -> None:
     assert left_out > 0
 
 
-@pytest.mark.parametrize(("small", "dense"), sample([(2, 0), (4, 2), (8, 3), (14, 6), (24, 10)], 2))
+@pytest.mark.parametrize(("small", "dense"), sample([(2, 0), (4, 2), (8, 3), (14, 6), (24, 10)], 1))
 def test_wide_and_sparse_layouts_mean_the_same(small: int, dense: int) -> None:
     reached = 0
     with narrow_layouts(small, dense):

@@ -35,7 +35,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
@@ -84,6 +84,7 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     assert len(set(states)) == len(expected)
 
 
+@shallow_cases("True")
 @pytest.mark.parametrize("wide", [False, True])
 def test_a_tenth_of_the_memory_is_kept(wide):
     little = explore(
@@ -244,6 +245,7 @@ def test_a_tree_that_does_not_fit_is_named():
     assert result.reason.endswith("at 1 MiB: the parts that states share cannot go to disk")
 
 
+@shallow_cases("False-False", "True-True")
 @pytest.mark.parametrize("wide", [False, True])
 @pytest.mark.parametrize("small", [False, True])
 def test_a_store_goes_on_from_adopted_levels(wide, small, monkeypatch, tmp_path):
@@ -282,6 +284,7 @@ def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch)
     assert len(seen) == 2
 
 
+@shallow_cases("1-1", "40-3", "150-1")
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("most", [1, 40, 150])
 def test_flat_states_move_to_a_tree_within_a_level(most, workers, monkeypatch):

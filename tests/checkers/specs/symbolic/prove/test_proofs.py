@@ -35,7 +35,7 @@ from quorate.language import (
 )
 from quorate.language.ir.nodes import If, Require, Stmt
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
 
 PROVED = (
     "transaction-commit",
@@ -94,9 +94,7 @@ def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     assert all(length > 0 for length in result.witnesses.values())
 
 
-@pytest.mark.parametrize(
-    ("name", "flaw", "step"), by_depth([FLAWS[0], FLAWS[3], FLAWS[7], FLAWS[13]], FLAWS)
-)
+@pytest.mark.parametrize(("name", "flaw", "step"), by_depth([FLAWS[0], FLAWS[3]], FLAWS))
 def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) -> None:
     result = proved(named(name), (flaw,))
     assert result.verdict is not Verdict.HOLDS
@@ -283,6 +281,7 @@ def test_counting_is_refused_with_its_place() -> None:
         prove(resized({}), resized, properties=["few"])
 
 
+@shallow_cases("1")
 @pytest.mark.parametrize("ballots", [1, 8])
 def test_a_spec_is_compared_with_itself_in_sizes_that_it_allows(ballots: int) -> None:
     """There are at most eight ballots; and of a single one the front end knows which it is."""
