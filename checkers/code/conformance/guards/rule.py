@@ -53,7 +53,7 @@ class GuardRule:
         for action, receipt in self.network.receipts.items():
             self.known[action] = [*receipt.refused, *self.known.get(action, ())]
         self.waiting: set[Guard] = set()
-        """The guards that were taken to wait for a message, and for nothing else."""
+        """The guards that were taken to wait for a message."""
         self._spared: set[Guard] = set()
         self._offered: set[Guard] = set()
         self.up: set[str] = set()
@@ -83,6 +83,8 @@ class GuardRule:
         if guard in receipt.guards and not receipt.doubt:
             self.waiting.add(guard)
             return False
+        if guard in receipt.guards and receipt.carriers:  # No step is tried without its message.
+            self.waiting.add(guard)
         if self._reads_only_flags(guard):
             self.up |= guard.reads
         return True

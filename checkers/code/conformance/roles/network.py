@@ -15,7 +15,7 @@ from itertools import islice
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.false_guards import GuardTrials
-from quorate.harness.in_flight import messages_in, taken_out
+from quorate.harness.in_flight import holds_message, messages_in, taken_out
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.language.instance import Instance
@@ -127,8 +127,14 @@ class _ReceiptFinder:
         found = set(filter(self._has_messages, self.known))
         for action, awaited in self.awaited.items():
             if self._steps[action][0].label.kind is Kind.DELIVER:
-                found |= self._certain[action] or awaited & self._holding(self._steps[action])
+                found |= self._certain[action] or {x for x in awaited if self._is_in(action, x)}
         return frozenset(found)
+
+    def _is_in(self, action: str, name: str) -> bool:
+        """True if an action's argument is always in a variable, as a message or as a channel."""
+        at = self._names.index(name)
+        pairs = ((step.before[at], named_message(step.label)) for step in self._steps[action])
+        return all(x is not None and holds_message(value, x) for value, x in pairs)
 
     def receipt(self, action: str) -> Receipt:
         """The receipt of an action that waits."""
@@ -178,9 +184,9 @@ class _ReceiptFinder:
             return frozenset()
         has_message = is_compound(named_message(steps[0].label))
         carrying = self._needs.variables(steps, holding) if has_message else frozenset()
-        if carrying and not named <= carrying:
-            return frozenset()  # The name of one variable and the content of another disagree.
-        return named or carrying
+        found = named or carrying
+        is_ambiguous = bool(carrying) and (len(found) > 1 or not found <= carrying)
+        return frozenset() if is_ambiguous else found
 
     def _guessed(self, steps: list[SampledStep]) -> frozenset[str]:
         """The variables in which any other action may wait for a message."""

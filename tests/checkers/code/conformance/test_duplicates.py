@@ -10,8 +10,8 @@ from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.moves import edge_coverage
 from quorate.checkers.code.conformance.overlap import CrashTester
 from quorate.checkers.specs.explorer.queries.graph import graph_of
-from quorate.harness import Control
-from quorate.language import Spec, crash, deliver, request
+from quorate.harness import Control, Host
+from quorate.language import Spec, crash, deliver, request, require
 from quorate.language.instance import instantiate
 from quorate.models.environment import UnorderedNetwork
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
@@ -156,3 +156,56 @@ def test_a_pass_says_if_the_spec_never_loses_what_a_crash_leaves_unsent(quorate,
     ran = quorate("conform", "store.py:ByMessage", "--against", "store.py:Adapter", *settings)
     said = "left unsent by a crash; add an instance" in " ".join(ran.out.split())
     assert (ran.status, said) == (0, lossy == "false"), ran.out + ran.err
+
+
+class ByChannel(Stored):
+    """The delivery names a channel, and not its message."""
+
+    links: dict[bool, list[Ack]] = {False: [], True: []}  # noqa: RUF012
+
+    @request
+    def put(self) -> None:
+        require(not self.stored)
+        self.stored = True
+        self.links[True].append(Ack())
+
+    @deliver
+    def take(self, link: bool) -> None:
+        require(len(self.links[link]) > 0)
+        self.links[link] = self.links[link][1:]
+
+
+class ChannelSession:
+    def __init__(self):
+        self.stored = False
+        self.links = {False: [], True: []}
+
+    async def apply(self, label, before, after):
+        if label.action == "put" and not self.stored:
+            with Host("server"):
+                await asyncio.sleep(0.001)
+                self.stored = True
+                await asyncio.sleep(0.001)
+                self.links[True].append(Ack())
+        elif label.action == "take":
+            self.links[True].pop(0)
+        elif label.action == "reboot":
+            Host("server").crash()
+
+    def project(self):
+        return vars(self)
+
+    def close(self): ...
+
+
+class ChannelAdapter(Adapter):
+    def start(self, parameters, flaws):
+        return ChannelSession()
+
+
+def test_a_crash_may_lose_a_message_in_the_channel_that_a_delivery_names():
+    instance = instantiate(ByChannel, {}, ())
+    graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
+    coverage, group = CrashTester(instance, ChannelAdapter(), ()).searched(graph, 60, 600)
+    assert coverage.crashes
+    assert group is None

@@ -614,3 +614,42 @@ class Shared(Typed):
 )
 def test_a_guard_that_seems_to_route_messages_is_listed(spec, guard):
     assert "for another step" in reasons(run(lambda: Follower([]), spec, {}))[guard]
+
+
+class Calls(Spec):
+    """The message of the delivery is in two sets, of which only one is a network."""
+
+    items: Nodes
+    bus: set[Parcel] = set()
+    wanted: set[Parcel] = set()
+    cancelled: set[Parcel] = set()
+    is_late: bool = False
+
+    @request
+    def ask(self, item: Node) -> None:
+        if Parcel(item) not in self.bus:
+            self.bus.add(Parcel(item))
+            self.wanted.add(Parcel(item))
+
+    @request
+    def cancel(self, item: Node) -> None:
+        if Parcel(item) in self.wanted:
+            self.wanted.remove(Parcel(item))
+            self.cancelled.add(Parcel(item))
+
+    @deliver
+    def take(self, parcel: Parcel) -> None:
+        require(parcel in self.bus and parcel in self.wanted)
+        self.is_late = self.is_late or parcel in self.cancelled
+
+    @invariant
+    def in_time(self) -> bool:
+        return not self.is_late
+
+
+@pytest.mark.parametrize(
+    ("names", "verdict"), [(None, "undecided"), ("bus", "missing"), (("bus", "wanted"), "waiting")]
+)
+def test_a_second_set_that_has_the_message_is_not_passed_over(names, verdict):
+    guards = run(lambda: Follower([]), Calls, {"items": 1}, message_variables=names).guards
+    assert {x.name: x.verdict.value for x in guards}["take: parcel in self.wanted"] == verdict
