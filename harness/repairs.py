@@ -146,10 +146,18 @@ class RepairTester:
         if self._lacks_message(step):
             return True
         is_declared = Assumptions.of(self.adapter).message_variables is not None
-        if self._is_of_code or is_declared or not _is_from_nowhere(step):
+        if self._is_of_code or is_declared:
+            return False
+        if not (_is_from_nowhere(step) or self._has_unknown_network(step.label)):
             return False
         waits = (self._trials.waits(x, step.state, step.label, x.reads) for x in step.guards)
         return not step.guards or any(waits)
+
+    def _has_unknown_network(self, label: Label) -> bool:
+        """True for a delivery that names no message, if no variable has a network's name."""
+        if label.kind is not Kind.DELIVER or compound_arguments(label):
+            return False
+        return not any(map(Assumptions().may_hold_messages, self.trace.variables))
 
     def _lacks_message(self, step: _RefusedStep) -> bool:
         if self._is_of_code:

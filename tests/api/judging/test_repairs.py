@@ -225,6 +225,17 @@ class Flawed(Journal):
     assert replay(quorate, "quorate-traces", "--fixed") == (1, "flawed")
 
 
+@pytest.mark.parametrize(
+    ("names", "expected"), [(None, (3, None)), ("shipped", (3, None)), ((), (1, "flawed"))]
+)
+def test_a_repair_may_let_a_delivery_wait_in_a_variable_of_any_name(quorate, names, expected):
+    trace = saved(quorate, GUARD, spec=edited(JOURNAL, ("@timeout", "@deliver")))
+    if names is not None:
+        with Path("server.py").open("a") as file:
+            file.write(f"    message_variables = {names!r}\n")
+    assert replay(quorate, trace, "--fixed") == expected
+
+
 def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
     spec = edited(
         JOURNAL,
