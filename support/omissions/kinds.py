@@ -142,6 +142,11 @@ class OmissionKind(BaseKind):
         f"nothing checks that the design survives a message left unsent by a crash; {_LOSSY}",
         _LOSSY,
     )
+    GUESSED_NETWORK = (
+        _LIMIT,
+        "what a crash loses from {}, which is taken to be the network",
+        "set `message_variables`, or mark the deliveries",
+    )
     UNSCHEDULED = (
         _LIMIT,
         "{}overlaps need an adapter with `control = Control.SCHEDULED`",

@@ -10,12 +10,14 @@ from itertools import count
 from typing import NamedTuple
 
 from quorate.harness.adapter import CancellableAdapter, StepRefused
+from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.history import Event, History
 from quorate.harness.outside import has_relayed
+from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
@@ -141,12 +143,15 @@ class CrashTester(CaseRunner):
                 omissions.append(OmissionKind.UNREPEATED_FAILURE.of(text))
         judged = [(case.fault, run.point) for case, run in runs if run.ending not in _UNJUDGED]
         faults = Counter(fault for fault, _ in judged)
+        sent = {name for x, _ in runs if x.fault == CRASH and x.moment for name in self._sends(x)}
+        if self._is_network_guessed:
+            omissions += OmissionKind.GUESSED_NETWORK.each(sorted(sent))
         coverage = CrashCoverage(
             crashes=faults[CRASH],
             cancellations=faults[CANCEL],
             omissions=tuple(dict.fromkeys(omissions)),
             striking=_striking(runs),
-            can_leave_unsent=any(self._sends(x) for x, _ in runs if x.fault == CRASH and x.moment),
+            can_leave_unsent=bool(sent),
             points=Counter(kind.value for fault, kind in judged if fault == CRASH and kind),
             nodes=tuple(_guesses(results)),
             struck=frozenset(case.steps[0].action for case, _ in runs if case.fault == CRASH),
@@ -192,10 +197,18 @@ class CrashTester(CaseRunner):
                 kind = places, case.fault, case.actions, *(x.action for x in case.recovery)
                 yield rank * places, (kind, frozenset(step.changes), (*plain,)), (case, places)
 
-    def _sends(self, case: OverlapCase) -> bool:
+    def _sends(self, case: OverlapCase) -> Iterator[str]:
+        """Yield the variables to which the first step of a case adds a message."""
         (step,) = self._paths.lane(case.states[-1], case.steps[:1])
-        network = {name: step.before[name] for name in case.messages}
-        return any(difference.right for difference in state_differences(network, step.after))
+        for name in case.messages:
+            if any(x.right for x in state_differences({name: step.before[name]}, step.after)):
+                yield name
+
+    @property
+    def _is_network_guessed(self) -> bool:
+        """True if neither the spec nor the adapter says what is a message."""
+        has_deliveries = any(action.kind is Kind.DELIVER for action in self.instance.ir.actions)
+        return not has_deliveries and Assumptions.of(self.adapter).message_variables is None
 
     def _harmless(self, runs: Runs) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import pytest
 
+from quorate import api
 from quorate.tests.checkers.code.generated import rules
 from quorate.tests.checkers.code.generated.cases import ATTACHMENTS, case_of
 from quorate.tests.checkers.code.generated.designs import Mistake
@@ -60,3 +61,12 @@ def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
             monkeypatch.setattr(rules, counts, "runs=0,guard_steps=0")
         breaches = project.judge(case).breaches
     assert list(map(str, breaches)) == ["rule 1, conform: harmful code passes"]
+
+
+def test_a_crash_that_may_lose_from_an_unmarked_network_names_it(tmp_path):
+    case = case_of(1172)
+    with project_in(tmp_path / "project", case.subject) as project:
+        project.attach(case)
+        found = api.conform("design46", stages=["crashes"], workers=1).evidence.result
+    guesses = (x for x in found.left_out if x.kind.name == "GUESSED_NETWORK")
+    assert [guess.subject for guess in guesses] == ["network"]
