@@ -92,14 +92,12 @@ def _number(
 
 
 def _subclasses(base: type) -> Iterator[Any]:
-    found: list[Any] = [base]
-    for parent in found:
-        found += [
-            subclass
-            for subclass in list[Any](type.__subclasses__(parent))
-            if subclass.__base__ is parent
-        ]
-    return iter(found[1:])
+    children_of: Callable[[type], list[Any]] = type.__subclasses__
+    level = [base]
+    while level := [
+        child for parent in level for child in children_of(parent) if child.__base__ is parent
+    ]:
+        yield from level
 
 
 def _instances(classes: set[type]) -> Iterator[object]:
