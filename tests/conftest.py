@@ -6,6 +6,7 @@ import functools
 import gc
 import os
 import signal
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -137,6 +138,24 @@ def instances_by_folder(request):
     """Tests of the language and the commands may be about translation, and ask for sharing."""
     if request.path.relative_to(Path(__file__).parent).parts[0] not in ("language", "api", "cli"):
         request.getfixturevalue("shared_instances")
+
+
+@pytest.fixture(scope="module")
+def shared_interception():
+    """One for a whole file, since each scans the heap. In a deep run, each call makes its own."""
+    from quorate.harness.event_loop.intercepting import intercepting
+
+    with by_depth(intercepting, nullcontext)():
+        gc.freeze()
+        yield
+
+
+@pytest.fixture
+def no_lines_are_blamed(monkeypatch):
+    """Only a deep run looks for the lines behind a divergence, which takes forks and more runs."""
+    suspects = "quorate.checkers.code.places.locating.DivergenceLocator.suspects"
+    for name, stub in by_depth({suspects: lambda *_: ()}, {}).items():
+        monkeypatch.setattr(name, stub)
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ Commands that are marked `slow` run only in the deep suite.
 
 from __future__ import annotations
 
-import gc
 import io
 import linecache
 import os
@@ -22,12 +21,11 @@ import shutil
 import sys
 import textwrap
 from collections.abc import Iterator
-from contextlib import nullcontext, redirect_stdout
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
 
-from quorate.harness.event_loop.intercepting import intercepting
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
@@ -157,16 +155,8 @@ PAGES = {  # each with the pages whose files it continues
 }
 
 
-@pytest.fixture(scope="module")
-def interception() -> Iterator[None]:
-    """One for all pages, since each scans the heap. In a deep run, each command makes its own."""
-    with by_depth(intercepting, nullcontext)():
-        gc.freeze()
-        yield
-
-
 @pytest.mark.parametrize("page", PAGES)
-@pytest.mark.usefixtures("interception")
+@pytest.mark.usefixtures("shared_interception")
 def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> None:
     for server in ("postgres", "redis_server") if page == "databases.md" else ():
         request.getfixturevalue(server)

@@ -11,6 +11,7 @@ import pytest
 from quorate.benchmarks.nodes.libraries import NODES, RELEASES, campaign, folder_of
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
 RAFTOS, OLD_SYNCOBJ, NEW_SYNCOBJ = RELEASES
 PROVEN = {
     RAFTOS: [

@@ -18,6 +18,7 @@ from quorate.tests.cli import specs
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.imports import forgetting
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
 MIRROR = """\
 from quorate.language import Spec, action, invariant, require
 

@@ -30,7 +30,7 @@ from quorate.tests.checkers.code.stress.test_maelstrom import NODE
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import shallow_cases
 
-pytestmark = pytest.mark.usefixtures("quorate")
+pytestmark = pytest.mark.usefixtures("quorate", "shared_interception")
 TWICE = [{"event": "enter"}, '{"event": "enter"}']
 
 

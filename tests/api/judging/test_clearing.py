@@ -15,6 +15,8 @@ from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import shallow_cases, when_deep
 
+pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
+
 
 @pytest.mark.parametrize(
     ("flaw", "code", "status", "evidence"),

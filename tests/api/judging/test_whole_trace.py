@@ -12,6 +12,7 @@ from quorate.support.results import Status
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import shallow_cases, when_deep
 
+pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 INVOICES = """
 from quorate.language import Spec, crash, flaw, invariant, request, require
 

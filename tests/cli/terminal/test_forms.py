@@ -21,6 +21,7 @@ from quorate.tests.cli.goldens import GOLDEN, assert_golden
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.docs.test_pages import write
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
 WIDTH = 80
 HEIGHT = 24
 LISTED = ("chord", "consensus", "multi-paxos", "paxos", "sharding")

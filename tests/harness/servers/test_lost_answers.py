@@ -8,6 +8,7 @@ import pytest
 from quorate import api
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
 pytest.importorskip("psycopg")
 pytest.importorskip("redis")
 

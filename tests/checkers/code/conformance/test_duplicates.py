@@ -20,6 +20,8 @@ from quorate.tests.depth import shallow_cases
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
+pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
+
 
 @dataclass(frozen=True)
 class Offer: ...

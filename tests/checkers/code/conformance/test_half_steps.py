@@ -11,6 +11,7 @@ from quorate.tests.depth import when_deep
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
+pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
 SEAT = """
 import asyncio
 

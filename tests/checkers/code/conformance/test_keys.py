@@ -5,7 +5,6 @@ import json
 import shutil
 import sys
 from collections import defaultdict
-from pathlib import Path
 
 import pytest
 
@@ -31,15 +30,15 @@ from quorate.language import (
     within,
 )
 from quorate.language.cpython_fallback import under_cpython
-from quorate.support import programs
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.conformance.test_larger import made
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import shallow_cases
 from quorate.traces.trace import Outcome
 
-__all__ = ["intercepted_once"]
+__all__ = ["intercepted_once", "own_imports", "quorate"]
 
 
 class Counter(Spec):
@@ -333,28 +332,30 @@ def test_a_session_that_can_select_keys_is_named_as_well():
     assert followed_key(sys.modules[__name__]) == "key 0"
 
 
-def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(tmp_path, monkeypatch):
+def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
+    quorate, tmp_path, monkeypatch
+):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=24,states=100")
     folder = planted(PROJECTS / "metadata", "all_leases_dropped", tmp_path)
     against = "--against", "service-expiry"
+    monkeypatch.chdir(folder)
 
-    def quorate(*words):
-        command = [str(Path(sys.executable).with_name("quorate")), *words]
-        ran = programs.run(command, cwd=folder)
-        return ran.returncode, " ".join((ran.stdout + ran.stderr).split())
+    def run(*words):
+        ran = quorate(*words)
+        return ran.status, " ".join((ran.out + ran.err).split())
 
     conform = "conform", "metadata", *against, "--stages", "larger", "--workers", "1"
-    status, text = quorate(*conform)
+    status, text = run(*conform)
     assert (status, "a second key beside `PATH = '/a'`" in text) == (0, True)
     declare_keys(folder)
-    status, text = quorate(*conform)
+    status, text = run(*conform)
     assert (status, ": lookup(client1) 2 key" in text) == (1, True), text
     (trace,) = folder.glob("quorate-traces/*.json")
-    assert quorate("replay", str(trace), *against)[0] == 1
+    assert run("replay", str(trace), *against)[0] == 1
     shutil.copy(PROJECTS / "metadata" / "service.py", folder)
-    assert quorate("replay", str(trace), *against)[0] == 0
+    assert run("replay", str(trace), *against)[0] == 0
     document = json.loads(trace.read_text())
     document["#meta"]["keys"]["steps"][0]["key"] = 7
     trace.write_text(json.dumps(document))
-    status, text = quorate("replay", str(trace), *against)
+    status, text = run("replay", str(trace), *against)
     assert (status, "a key from 0 to 1" in text) == (2, True)

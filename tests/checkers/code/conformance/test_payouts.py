@@ -12,6 +12,7 @@ from quorate.tests.harness.servers.fixtures import database
 
 __all__ = ["database", "own_imports", "quorate"]
 
+pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 pytest.importorskip("psycopg")
 PROJECT = Path(__file__).parent / "payouts"
 

@@ -12,6 +12,7 @@ from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.tlaplus.project import change
 from quorate.tests.depth import shallow_cases, when_deep
 
+pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 MODULE = r"""
 ---- MODULE Till ----
 EXTENDS Naturals

@@ -14,7 +14,7 @@ from llvmlite import binding as llvm
 
 from quorate.checkers.specs.explorer.jit import bitcode as carried
 from quorate.checkers.specs.explorer.jit import kernel_code
-from quorate.tests.depth import sample
+from quorate.tests.depth import by_depth
 
 WIDTHS = carried.FAMILIES
 needs_recent_llvm = pytest.mark.skipif(
@@ -30,7 +30,7 @@ def test_it_is_there_for_the_sources_as_they_are() -> None:
     assert found == wanted, "a kernel was changed: make kernels"
 
 
-@pytest.mark.parametrize("width", sample(WIDTHS, 1))
+@pytest.mark.parametrize("width", by_depth(["runs"], WIDTHS))
 def test_it_is_what_the_sources_give(width: str) -> None:
     if carried.made_with(width) != carried.versions():
         pytest.skip(f"made with {carried.made_with(width)}, and these are {carried.versions()}")
