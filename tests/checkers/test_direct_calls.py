@@ -32,7 +32,6 @@ from quorate.language.instance import Instance
 from quorate.language.process.places import Places
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
-from quorate.tests.depth import shallow_cases
 from quorate.tests.imports import forgetting
 from quorate.traces.trace import Outcome, TraceMeta
 
@@ -334,7 +333,6 @@ def election(tmp_path, monkeypatch):
         yield load
 
 
-@shallow_cases("peers[:2]-*")
 @pytest.mark.parametrize(("peers", "sizes"), [("peers", []), ("peers[:2]", [4])])
 def test_conform_tests_larger_instances(election, monkeypatch, peers, sizes):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=16,crashes=0,schedules=0")

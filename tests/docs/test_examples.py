@@ -13,6 +13,7 @@ from quorate.tests.harness.servers.fixtures import postgres
 
 __all__ = ["own_imports", "postgres", "quorate"]
 
+pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 NAMES = sorted(file.parent.name for file in EXAMPLES.glob("*/pyproject.toml"))
 ONLY_SAMPLED_STAGES = """
 from functools import partial

@@ -27,7 +27,6 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
-from quorate.tests.depth import shallow_cases
 from quorate.traces.trace import Outcome
 
 __all__ = ["intercepted_once"]
@@ -140,7 +139,6 @@ def test_a_session_repeats_exactly():
     assert began <= adapters[0].date <= time.time() + 2  # as a database or a certificate has it
 
 
-@shallow_cases("7-7")
 @pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])
 def test_the_command_fixes_the_order_of_sets_of_strings(tmp_path, monkeypatch, given, used):
     (tmp_path / "spec.py").write_text("import os; print('seed ' + os.environ['PYTHONHASHSEED'])")

@@ -8,10 +8,9 @@ from pathlib import Path
 import pytest
 
 from quorate.api.catalog.built_in import CORPUS
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 
-@shallow_cases("R07-old_votes-ElectionSafety")
 @pytest.mark.parametrize(
     ("trace", "habits", "broken"),
     [

@@ -1,4 +1,4 @@
-"""A process that has imported the node's program, and forks a node for each request.
+"""A process that has imported the node's program and protocols, and forks a node for each request.
 
 Its standard input is a socket. A request brings three descriptors: a link, and the node's input and
 output. The link gives the arguments, and takes the node's process id and later its exit status.
@@ -12,6 +12,8 @@ import sys
 from contextlib import suppress
 
 from quorate.runtime.node.__main__ import main
+from quorate.runtime.node.config import ConfigError
+from quorate.runtime.node.service import built_in, find
 
 
 def become_node(link, given, output):
@@ -35,6 +37,9 @@ def become_node(link, given, output):
 
 def serve():
     """True in a node, and False in the server once its input has ended."""
+    for protocol in built_in():
+        with suppress(ConfigError):  # An extra may be missing.
+            find(protocol)
     gc.freeze()  # Collections would copy every page.
     with socket.socket(fileno=os.dup(0)) as requests:
         while descriptors := socket.recv_fds(requests, 1, 3)[1]:

@@ -15,7 +15,7 @@ from quorate.checkers.specs.symbolic.infer import engine as inference
 from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 from quorate.cli.terminal import progress
 from quorate.tests.cli.conftest import Quorate, Ran
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 HEAD = """
 from collections import Counter, OrderedDict, defaultdict
@@ -347,7 +347,6 @@ def announce(self) -> None:
 """With `announced` in the claim, it is a lemma that fails in the proof for any size."""
 
 
-@shallow_cases("body0")
 @pytest.mark.parametrize(
     "body", [THIRDS, THIRDS.replace("not self.won", "not self.announced") + ANNOUNCED]
 )

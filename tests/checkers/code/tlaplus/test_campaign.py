@@ -11,7 +11,7 @@ from quorate.language.observable import observable
 from quorate.tests.checkers.code.tlaplus.project import change
 from quorate.tests.depth import sample, when_deep
 
-pytestmark = pytest.mark.usefixtures("project", "shared_interception")
+pytestmark = pytest.mark.usefixtures("project", "shared_interception", "no_lines_are_blamed")
 
 TRANSITIONS = "conform", "Fence.tla", "--stages", "transitions"
 CI = "ci", "--stages", "transitions", "--workers", 1

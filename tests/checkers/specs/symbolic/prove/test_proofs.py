@@ -35,7 +35,7 @@ from quorate.language import (
 )
 from quorate.language.ir.nodes import If, Require, Stmt
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, sample, when_deep
 
 PROVED = (
     "transaction-commit",
@@ -281,7 +281,6 @@ def test_counting_is_refused_with_its_place() -> None:
         prove(resized({}), resized, properties=["few"])
 
 
-@shallow_cases("1")
 @pytest.mark.parametrize("ballots", [1, 8])
 def test_a_spec_is_compared_with_itself_in_sizes_that_it_allows(ballots: int) -> None:
     """There are at most eight ballots; and of a single one the front end knows which it is."""
