@@ -8,7 +8,7 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import EXAMPLES, lift_time_limit, planted
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, sample, shallow_cases
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.harness.servers.fixtures import postgres
 
 __all__ = ["own_imports", "postgres", "quorate"]
@@ -36,7 +36,6 @@ def server_of_the_example(name, request, monkeypatch):
         monkeypatch.setenv("QUORATE_POSTGRES", request.getfixturevalue("postgres"))
 
 
-@shallow_cases("jobs", "ledger")
 @pytest.mark.parametrize("name", NAMES)
 def test_the_tests_of_an_example_pass(name, tmp_path, monkeypatch):
     copy = planted(EXAMPLES / name, None, tmp_path)

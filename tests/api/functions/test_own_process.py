@@ -26,7 +26,6 @@ from quorate.tests.api.catalog.test_imports import (  # noqa: F401
     write,
 )
 from quorate.tests.api.functions.test_tested_files import manifest  # noqa: F401
-from quorate.tests.depth import shallow_cases
 
 READING = "import pathlib\nSTEP = int(pathlib.Path('step.txt').read_text())\n"
 READING += "def added(count): return count + STEP\n"
@@ -57,7 +56,6 @@ CALLS = {
 }
 
 
-@shallow_cases("conform", "a class as the spec", "ci")
 @pytest.mark.parametrize("call", CALLS.values(), ids=CALLS)
 def test_each_call_imports_the_code_with_its_data_as_they_are_now(call):
     write("adding.py", READING)
@@ -179,7 +177,6 @@ def wait_for(file):
         time.sleep(0.01)
 
 
-@shallow_cases("kill")
 @pytest.mark.parametrize("send", [os.killpg, os.kill])
 def test_sigterm_interrupts_a_search_whoever_gets_it(send):
     busy = """

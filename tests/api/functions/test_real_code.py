@@ -28,7 +28,6 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.stress.test_maelstrom import NODE
 from quorate.tests.cli.terminal.project import FILES
-from quorate.tests.depth import shallow_cases
 
 pytestmark = pytest.mark.usefixtures("quorate", "shared_interception")
 TWICE = [{"event": "enter"}, '{"event": "enter"}']
@@ -221,7 +220,6 @@ def test_a_run_without_a_validator_has_a_doubt():
     assert [doubt.kind for doubt in run.omissions if doubt.is_doubt] == [OmissionKind.UNJUDGED_RUN]
 
 
-@shallow_cases("-change2-*", "7-change5-*")
 @pytest.mark.parametrize(
     ("seed", "change", "is_doubted"),
     [

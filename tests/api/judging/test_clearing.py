@@ -283,7 +283,6 @@ def test_the_answer_to_an_option_that_the_flaw_adds_decides(quorate, slot, evide
     assert (ran.status, ran.json["traces"][0]["evidence"]) == (evidence != "correct", evidence)
 
 
-@shallow_cases("steps0-*", "steps1-*")
 @pytest.mark.parametrize(
     ("steps", "is_bad", "verdict", "in_report"),
     [

@@ -150,7 +150,6 @@ def shop(quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached")
     write(Path(), "pyproject.toml", f"[tool.quorate]\nstrict = {str(strict).lower()}\n")
 
 
-@shallow_cases("1-SCHEDULED-shown0-*", "1-IN_PROCESS-*", "'done'-*")
 @pytest.mark.parametrize(
     ("quote", "control", "shown", "strict", "evidence"),
     [

@@ -19,7 +19,7 @@ from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -384,7 +384,6 @@ def put_till(monkeypatch, store, crashes):
     write(Path(), "shelf.py", TILL.replace("Till", "Shelf"))
 
 
-@shallow_cases("import-1-overlap-code ha")
 @pytest.mark.parametrize(
     ("store", "crashes", "stage", "words"),
     [

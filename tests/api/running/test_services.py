@@ -10,7 +10,7 @@ import pytest
 
 from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -44,7 +44,6 @@ def _copied(name: str) -> list[str]:
     return []
 
 
-@shallow_cases("beyond-*", "early_ack.py:Adapter-*", "untested-*")
 @pytest.mark.parametrize(
     ("name", "words", "stage", "line"),
     [

@@ -13,7 +13,7 @@ import pytest
 
 from quorate.cli.scaffolding.languages import LANGUAGES
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 PROGRAMS = ["javascript", *when_deep("go", "rust", "java")]
 # Each prints a log, and then fails with a text that JSON must escape.
@@ -57,7 +57,6 @@ def replace_the_readmes_line(code):
     replace(Path("specs", file), rf"\S.*{words}.*", code)
 
 
-@shallow_cases("python")
 @pytest.mark.parametrize("language", ["python", *PROGRAMS])
 def test_the_project_passes(quorate, raft):
     replace(Path("specs/manifest.toml"), "runs = 100", by_depth("runs = 6", "runs = 100"))

@@ -15,7 +15,7 @@ from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.language.instance import instantiate
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.imports import forgetting
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
@@ -102,7 +102,6 @@ def test_right_code_has_no_race(tested, server):
     assert (coverage.cases > 3, coverage.search.hindrances) == (True, ())
 
 
-@shallow_cases("TwoWrites-SlowToAnswer-` is still ", "SendsFirst-*", "MarksFirst-*")
 @pytest.mark.parametrize(
     ("server", "disk", "reason"),
     [
@@ -138,7 +137,6 @@ def test_the_result_does_not_depend_on_the_workers(tested):
     assert (one, first.first, first.trace.labels) == (other, second.first, second.trace.labels)
 
 
-@shallow_cases("Right-None", "Journal-*")
 @pytest.mark.parametrize(
     ("server", "reason"),
     [
@@ -279,7 +277,6 @@ class AnswersInVain(DataFirst):
 """
 
 
-@shallow_cases("DataFirst-*", "FlagFirst-crashes-1-the step half done")
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [
@@ -334,7 +331,6 @@ def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     assert (ran.status, "not compiled" in ran.out) == (0, True), ran.out
 
 
-@shallow_cases("Right-OverlapTester-None", "TwoWrites-*")
 @pytest.mark.parametrize(
     ("server", "tester", "reason"),
     [

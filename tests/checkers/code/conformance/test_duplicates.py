@@ -16,7 +16,6 @@ from quorate.language.instance import instantiate
 from quorate.models.environment import UnorderedNetwork
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import shallow_cases
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
@@ -129,9 +128,6 @@ class Adapter:
         return Session(self.kind, "duplicating" in parameters)
 
 
-@shallow_cases(
-    "ByMessage-TrustsItsMemory-False", "ByMessage-DropsIt-True", "ByRequest-DropsIt-False"
-)
 @pytest.mark.parametrize(
     ("spec", "server", "is_right"),
     [

@@ -73,9 +73,6 @@ def test_a_record_for_an_invariant_may_come_late(tested, hosts, spec):
     assert (status, kinds(found)) == (0, set()), found["groups"]
 
 
-@shallow_cases(
-    "InABackgroundTask-the step half done", "TwoCommits-before a commit to SQLite", "UnsyncedFile-*"
-)
 @pytest.mark.parametrize(
     ("service", "words"),
     [
@@ -97,7 +94,6 @@ def test_a_declared_host_crashes_at_the_points_of_all_that_it_owns(quorate, test
     assert quorate("replay", found["groups"][0]["trace"], "--against", wrong).status == 1
 
 
-@shallow_cases("OneCallOfAnotherHost", "OneCommit", "HoldsTheFileLock")
 @pytest.mark.parametrize(
     "service",
     [
@@ -248,7 +244,6 @@ def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, i
     assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.tears)) == (is_right, True)
 
 
-@shallow_cases("TwoCommits-OneCommit")
 @pytest.mark.parametrize(
     ("wrong", "right"), [("TwoCommits", "OneCommit"), ("WritesInPlace", "SyncedFile")]
 )

@@ -163,7 +163,6 @@ def test_a_shared_step_may_serve_all_keys_or_some(code, make):
     assert (found.finding, found.omissions, found.keys) == (None, (), 3)
 
 
-@shallow_cases("DropsOthers-*", "ReadsHighest-*", "ReadsOnePage-*")
 @pytest.mark.parametrize(
     ("code", "threshold", "actions"),
     [
@@ -208,7 +207,6 @@ class ClearsAtSweep(Counters):
         self.counts.clear()
 
 
-@shallow_cases("GuardedSweep-ClearsAtSweep")
 @pytest.mark.parametrize(
     ("spec", "code"), [(GuardedReboot, ClearsAtReboot), (GuardedSweep, ClearsAtSweep)]
 )

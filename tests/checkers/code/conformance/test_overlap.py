@@ -13,7 +13,7 @@ from quorate.tests.checkers.code.interleaving.conftest import (
     intercepted_once,
 )
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["first_failure_is_enough", "intercepted_once", "own_imports", "quorate"]
 
@@ -338,7 +338,6 @@ def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
     assert (found["verdict"], failing) == ("conforms", {"book and book"})
 
 
-@shallow_cases("BothAreToldYes-*", "WrongAnswer-it returns True", "TaskDies-*")
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
@@ -532,7 +531,6 @@ def test_a_flawed_process_is_not_cleared_by_being_stopped_early(quorate):
     assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (1, True)
 
 
-@shallow_cases("Retries-None", "Blind-no run of the spec")
 @pytest.mark.parametrize(
     ("name", "reason"),
     [

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.conftest import folders_in_memory, intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 __all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
 
@@ -171,7 +171,6 @@ Session = LazySession
 """
 
 
-@shallow_cases("no sync-1-the file was not synced", "no sync, kept-*")
 @pytest.mark.parametrize(
     ("mistake", "status", "words"),
     [

@@ -275,7 +275,6 @@ class CannotLose(Right):
 """
 
 
-@shallow_cases("SweepsWithoutLock-*", "SendsOnce-larger-1-with lossy=true", "CannotLose-*")
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [

@@ -22,7 +22,7 @@ from quorate.language import (
 )
 from quorate.language.cpython_fallback import under_cpython
 from quorate.support.omissions import OmissionKind
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 
 @pytest.mark.parametrize(
@@ -141,7 +141,6 @@ def test_the_usual_sizes_miss_it():
     assert larger(ReadsOnePage(), threshold=0).finding is None
 
 
-@shallow_cases("IgnoresWhenFull")
 @pytest.mark.parametrize("code", [RefusesWhenFull, IgnoresWhenFull])
 def test_a_capacity_at_the_threshold_is_a_doubt(code):
     found = larger(code())

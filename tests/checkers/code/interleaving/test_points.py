@@ -18,7 +18,7 @@ from quorate.harness.event_loop.schedule import RULES, Schedule
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.interleaving import native_calls
 from quorate.tests.checkers.code.interleaving.threaded import together
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
 search = partial(interleave, schedules=300, workers=1, time_limit=600)
@@ -54,7 +54,6 @@ class Ledger:
 """
 
 
-@shallow_cases("shared_offset", "callback")
 @pytest.mark.parametrize(
     "name",
     [

@@ -12,7 +12,6 @@ import pytest
 from quorate.checkers.code.interleaving import interleave
 from quorate.tests.checkers.code.interleaving.native_calls import around
 from quorate.tests.checkers.code.interleaving.threaded import together
-from quorate.tests.depth import shallow_cases
 
 pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
 search = partial(interleave, workers=1, time_limit=600)
@@ -48,7 +47,6 @@ def buffered_stream():
     return lambda: stream.write(b"more than it holds")
 
 
-@shallow_cases("traced_statement", "buffered_stream")
 @pytest.mark.parametrize("make", [lock_of_processes, traced_statement, buffered_stream])
 def test_no_run_blocks_and_the_skipped_point_is_named(make):
     found = search(lambda: together(*[make()] * 2), schedules=24)

@@ -9,7 +9,7 @@ import pytest
 from quorate.checkers.code.interleaving import interleave, running, search
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.interleaving import programs
-from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, sample, when_deep
 
 RACES = sorted(Path(__file__).parent.glob("races/*.py"))
 DOZEN = sorted(Path(__file__).parent.glob("dozen/*.py"))
@@ -21,17 +21,6 @@ def searched(name, **options):
     return interleave(getattr(programs, name), **options)
 
 
-@shallow_cases(
-    "sold_twice-*",
-    "unretrieved-*",
-    "dropped_assertion-*",
-    "callback_raises-*",
-    "asserts_after_a_time_out-*",
-    "blocks_the_loop-*",
-    "leaks_if_cancelled-*",
-    "forgets_in_a_crash-*",
-    "expects_its_datagram-*",
-)
 @pytest.mark.parametrize(
     ("name", "faults", "reason", "decisions"),
     [
@@ -87,17 +76,6 @@ def test_a_note_says_that_the_time_limit_has_cut_shrinking_short(let_each_run_ta
     assert "there was no time to shrink the failure fully" in found.notes
 
 
-@shallow_cases(
-    "sold_once-*",
-    "clocks_agree-*",
-    "timers_keep_their_order-*",
-    "own_thread-*",
-    "retrieved-*",
-    "a_stream_keeps_its_order-*",
-    "frees_what_it_drops-*",
-    "wakes_itself_by_a_pair-*",
-    "pays_once-*",
-)
 @pytest.mark.parametrize(
     ("name", "faults"),
     [

@@ -24,12 +24,6 @@ def search(program, schedules=600, **options):
     return interleave(program, schedules=schedules, workers=1, time_limit=60, **options)
 
 
-@shallow_cases(
-    "split_lock-AssertionError",
-    "lost_update-AssertionError",
-    "forgotten_job-*",
-    "failing_callback-*",
-)
 @pytest.mark.parametrize(
     ("name", "failure"),
     [

@@ -17,7 +17,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.checkers.code.outside import waits
 from quorate.tests.checkers.code.outside.waits import line_of
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -126,7 +126,6 @@ def ran(folder, wait, script):
     return done.returncode, done.stdout + done.stderr
 
 
-@shallow_cases("*-in_an_executor", "ci-with_the_interpreters_lock")
 @pytest.mark.parametrize(
     ("command", "wait"),
     [

@@ -10,7 +10,7 @@ from quorate.api.catalog.registry import find
 from quorate.checkers.code.conformance.overlap.cases import client
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.tlaplus.project import change
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import when_deep
 
 pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 MODULE = r"""
@@ -115,7 +115,6 @@ def test_without_a_crash_the_name_of_the_set_decides():
     assert nodes_of_steps()['Look("west")'] == '"west"'
 
 
-@shallow_cases("forbidden-transitions --beyond-1")
 @pytest.mark.parametrize(
     ("when", "options", "status"),
     [
