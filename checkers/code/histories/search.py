@@ -183,8 +183,10 @@ class LinearizationSearch:
         """True if there is an order. Raises LimitReached.
 
         If only some answered operations are `required`, the order may leave the others out.
+        Such a run says nothing about `reached` and `stuck`, which stay as they are.
         """
-        self.reached = 0
+        if required is None:
+            self.reached = 0
         if self._open_writes:
             # Open writes multiply the configurations, unless each may happen any number of times.
             # A history that is wrong even then is wrong.
@@ -221,8 +223,9 @@ class LinearizationSearch:
             try:
                 return self._searched(c, ops, heads)
             finally:
-                self.stuck = c[k.REACHED]
-                self.reached = self.reached if endless else max(self.reached, self.stuck)
+                if required is None:
+                    self.stuck = c[k.REACHED]
+                    self.reached = self.reached if endless else max(self.reached, self.stuck)
                 self._budget.configurations += c[k.TOP] // width - 1
         except LimitReached as stop:
             stop.done = 0 if self._sequential else self.reached

@@ -9,6 +9,7 @@ from random import Random
 import pytest
 
 from quorate.checkers.code.histories import SpecModel, check_history, explaining
+from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.tests.checkers.code.histories.brute_force import NO, calls_of, has_order, taken
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
 from quorate.tests.checkers.code.histories.test_appends import transactions
@@ -172,6 +173,18 @@ def test_a_lock_is_acquired_twice():
     assert "release() of process 1 (lines 520-522) comes before acquire() of" in found.why[-1]
     assert "process 2 via n3  " in str(found)
     assert found.document()["conflict"][1]["node"] == "n3"
+
+
+def test_shrinking_does_not_move_the_end_of_the_right_prefix():
+    spare = run((2, "release", None, None))
+    found = check_history([*handovers(12), *spare * 2, *handovers(3)], "lock")
+    operations = found.history.operations
+    judge = explaining.Linearizer(explaining.LockModel(), HistoryBudget())
+    search = judge.search(operations, None)
+    assert not search.run()
+    ends = search.reached, search.stuck
+    assert search.run(operations[-1:])
+    assert (search.reached, search.stuck) == ends
 
 
 def test_two_swaps_succeed_from_one_value():
