@@ -10,7 +10,6 @@ from quorate.harness.user_errors import is_users, raised_by_code
 from quorate.tests.checkers.code.conformance.conftest import replay_names_no_cause
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import shallow_cases
 
 __all__ = ["intercepted_once", "own_imports", "quorate", "replay_names_no_cause"]
 
@@ -157,15 +156,6 @@ def conformed(quorate, control, fails, *options):
     return quorate("conform", "door.py", *options)
 
 
-@shallow_cases(
-    "start-IN_PROCESS",
-    "begin-SCHEDULED",
-    "apply-IN_PROCESS",
-    "apply-SCHEDULED",
-    "project-IN_PROCESS",
-    "close-SCHEDULED",
-    "apply close-SCHEDULED",
-)
 @pytest.mark.parametrize("control", ["IN_PROCESS", "SCHEDULED"])
 @pytest.mark.parametrize("fails", ["start", "begin", "apply", "project", "close", "apply close"])
 @pytest.mark.usefixtures("replay_names_no_cause")
