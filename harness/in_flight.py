@@ -5,9 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
+from typing import Any
 
 from quorate.language.values.core import FrozenBag, FrozenMap, State, Value
+from quorate.language.values.frozen_dicts import FrozenDict
+from quorate.language.values.mutable_records import FrozenEntries
 from quorate.language.values.tla import TlaSequence
+from quorate.language.values.tuples import Row
 from quorate.traces.formatting import is_record
 
 # -- shapes ----------------------------------------------------------------------------------------
@@ -33,6 +37,16 @@ def _is_copies(mapping: Mapping[Value, Value], key: Value) -> bool:
     """True for the entry of a map that says how many copies of a message there are."""
     is_compound = is_record(key) or isinstance(key, tuple | Mapping)
     return isinstance(mapping, FrozenBag) or (is_compound and type(mapping[key]) is int)
+
+
+def _like(value: Value, contents: Any) -> Value:
+    """A value of the same class with other items, or other elements."""
+    if isinstance(value, FrozenDict):
+        return value.of(contents)
+    if isinstance(value, FrozenEntries):
+        has_its_fields = list(contents) == list(value)
+        return type(value)(*contents.values()) if has_its_fields else FrozenMap(contents)
+    return Row(*contents) if isinstance(value, Row) else type(value)(contents)
 
 
 # -- reading ---------------------------------------------------------------------------------------
@@ -101,14 +115,14 @@ def empty_values(states: Iterable[State]) -> State:
 def _without_messages(value: Value) -> Value:
     """A value without what it has in its sets, its bags and its queues of records."""
     if isinstance(value, frozenset):
-        return type(value)()
+        return _like(value, ())
     if isinstance(value, FrozenMap):
         copies = {key: 0 for key in value if _is_copies(value, key)}
         channels = {key: _without_messages(x) for key, x in value.items() if key not in copies}
         keeps_zeros = any(value[key] == 0 for key in copies)
-        return type(value)({**channels, **copies} if keeps_zeros else channels)
+        return _like(value, {**channels, **copies} if keeps_zeros else channels)
     if _is_collection(value):
-        return type(value)(_without_messages(part) for part in value if not is_record(part))
+        return _like(value, [_without_messages(part) for part in value if not is_record(part)])
     return value
 
 
@@ -134,15 +148,15 @@ def singles(empty: Value, full: Value) -> Iterator[tuple[Value, Value]]:
         for key, part in full.items():
             if not _is_copies(full, key):
                 for message, alone in singles(empty.get(key, ()), part):
-                    yield message, type(full)({**empty, key: alone})
+                    yield message, _like(full, {**empty, key: alone})
             elif part > 0:
-                yield key, type(full)({**empty, key: 1})
+                yield key, _like(full, {**empty, key: 1})
     elif _is_collection(full) and isinstance(empty, tuple) and len(full) == len(empty):
         for at, part in enumerate(full):
             for message, alone in singles(empty[at], part):
-                yield message, type(full)((*empty[:at], alone, *empty[at + 1 :]))
+                yield message, _like(full, (*empty[:at], alone, *empty[at + 1 :]))
     elif _is_collection(full):
-        yield from ((message, type(full)([message])) for message in full)
+        yield from ((message, _like(full, [message])) for message in full)
     else:
         yield full, full
 
@@ -153,28 +167,29 @@ def replaced(value: Value, old: Value, new: Value) -> Value:
         return new
     if isinstance(value, FrozenMap):
         swapped = {old: new, new: old} if old in value else {}
-        return type(value)({swapped.get(k, k): replaced(x, old, new) for k, x in value.items()})
+        return _like(value, {swapped.get(k, k): replaced(x, old, new) for k, x in value.items()})
     if _is_collection(value):
-        return type(value)(replaced(part, old, new) for part in value)
+        return _like(value, [replaced(part, old, new) for part in value])
     return value
 
 
 def without_one(network: Value, message: Value) -> Iterator[Value]:
     """Yield the values that a variable may have after one copy of a message has left it."""
     if isinstance(network, frozenset) and message in network:
-        yield type(network)(network - {message})
+        yield _like(network, network - {message})
     elif isinstance(network, FrozenMap):
         for key, part in network.items():
             if not _is_copies(network, key):
-                yield from (network.with_item(key, rest) for rest in without_one(part, message))
+                rests = without_one(part, message)
+                yield from (_like(network, {**network, key: rest}) for rest in rests)
             elif key == message and part > 0:
-                yield network.with_item(key, part - 1)
+                yield _like(network, {**network, key: part - 1})
                 if part == 1:
-                    yield type(network)({k: x for k, x in network.items() if k != key})
+                    yield _like(network, {k: x for k, x in network.items() if k != key})
     elif isinstance(network, tuple) and _is_collection(network):
         for at, part in enumerate(network):
-            rests = [()] if part == message else [(x,) for x in without_one(part, message)]
-            yield from (type(network)((*network[:at], *x, *network[at + 1 :])) for x in rests)
+            parts = [()] if part == message else [(x,) for x in without_one(part, message)]
+            yield from (_like(network, (*network[:at], *x, *network[at + 1 :])) for x in parts)
 
 
 def joined(own: Value, later: Value) -> Value:
@@ -184,9 +199,9 @@ def joined(own: Value, later: Value) -> Value:
         for key in own.keys() & later.keys():
             is_counted = _is_copies(own, key)
             both[key] = (own[key] or later[key]) if is_counted else joined(own[key], later[key])
-        return type(own)(both)
+        return _like(own, both)
     if not (_is_collection(own) and _is_collection(later)):
         return own
     if _are_channels(own, later):
-        return type(own)(map(joined, own, later))
-    return type(own)((*own, *(message for message in later if message not in own)))
+        return _like(own, map(joined, own, later))
+    return _like(own, (*own, *(message for message in later if message not in own)))
