@@ -31,7 +31,7 @@ def unknown(
 
     With `only_close`, it ends after the close matches.
     """
-    names = list(allowed)
+    names = list(dict.fromkeys(allowed))
     given = brief(given)
     what = what.rstrip(":")
     close = difflib.get_close_matches(given, names, n=3)
