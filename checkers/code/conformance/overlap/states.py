@@ -228,9 +228,9 @@ def _lossy_in(
 ) -> frozenset[str]:
     if not runs:
         return frozenset()
-    steps = (
-        x for run in runs for x in map(sample.SampledStep, run.states, run.labels, run.states[1:])
-    )
+    steps: list[sample.SampledStep] = []
+    for run in runs:
+        steps += map(sample.SampledStep, run.states, run.labels, run.states[1:])
     return lossy_variables(instance, runs[0].states[0], sample.spread_steps(steps), assumptions)
 
 
