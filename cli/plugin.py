@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
@@ -18,6 +19,7 @@ import pytest
 if TYPE_CHECKING:
     from quorate.api.arguments import AdapterLike
     from quorate.api.judging.specs import SpecCheckJob
+    from quorate.api.progress import Progress, ProgressCallback
     from quorate.checkers.code.conformance import Conformance
     from quorate.checkers.code.histories import HistoryResult, Recorder
     from quorate.checkers.code.nodes.results import NodeResult
@@ -33,6 +35,7 @@ T = TypeVar("T")
 _MARKER = "quorate"
 _CASE = "check_instance"
 _DOUBT = "quorate doubt"
+_SILENCE = 10.0  # seconds between lines of progress
 
 pytest_plugins = ["quorate.cli.marker.hooks"]
 
@@ -148,10 +151,10 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
     """
     from quorate.api.running.engines import CheckLimits
 
-    from .testing import judged_as_expected
+    from .testing import finite_limit, judged_as_expected
 
     def check(*, time_limit: float | None = None) -> JobResult:
-        limits = CheckLimits(time_limit=time_limit)
+        limits = CheckLimits(time_limit=finite_limit(time_limit))
         doubted = partial(_record, request.node)
         return judged_as_expected(request.param, limits, tmp_path, doubted)
 
@@ -213,6 +216,7 @@ def check_code(
         stages: Sequence[str] | None = None,
         seed: int = 0,
         runs: int | None = None,
+        fail_fast: bool = False,
     ) -> Conformance | NodeResult:
         return conformed(
             _configured(request.config, spec, cfg),
@@ -226,9 +230,30 @@ def check_code(
             stages=stages,
             seed=seed,
             runs=runs,
+            fail_fast=fail_fast,
+            progress=_progress_lines(request),
         )
 
     return _failing_plainly(check)
+
+
+def _progress_lines(request: pytest.FixtureRequest) -> ProgressCallback:
+    """Show the status of a long check now and then, past pytest's capture."""
+    from quorate.support.escaping import plain
+    from quorate.support.limits import Deadline
+
+    capture = request.config.pluginmanager.getplugin("capturemanager")
+    silence = Deadline(_SILENCE)
+
+    def show(progress: Progress) -> None:
+        nonlocal silence
+        if progress.kind != "note" and silence.is_over:
+            silence = Deadline(_SILENCE)
+            with capture.global_and_fixture_disabled() if capture else nullcontext():
+                sys.stderr.write(plain(f"\n{request.node.name}: {progress} "))
+                sys.stderr.flush()
+
+    return show
 
 
 @pytest.fixture

@@ -15,6 +15,7 @@ from quorate.api.calls import library_call
 from quorate.api.catalog.named_code import replay_command
 from quorate.api.judging.implementations import TypedJobResult
 from quorate.api.judging.specs import SpecCheckJob, judge
+from quorate.api.progress import ProgressCallback
 from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
 from quorate.api.running.engines import CheckLimits
 from quorate.api.running.results import CheckReport
@@ -38,6 +39,8 @@ if TYPE_CHECKING:
     from quorate.reports.summaries import NodeSummary
 
 
+_INSTANT = 1e-9  # seconds
+
 E = TypeVar("E")
 Doubted = Callable[[Iterable[Omission]], None]
 """Receives the omissions of a check, to show its doubts beside the test's outcome."""
@@ -54,9 +57,14 @@ def _evidence(result: api.Result[E], doubted: Doubted) -> E:
     return result.evidence
 
 
-def _finite(limit: float | None) -> float | None:
+def _positive(limit: float | None) -> float | None:
+    """A fixture takes 0 for a limit that is over at once, which a function would refuse."""
+    return _INSTANT if limit == 0 else limit
+
+
+def finite_limit(limit: float | None) -> float | None:
     """A fixture takes `math.inf` for no limit, where a function takes None."""
-    return None if limit == math.inf else limit
+    return None if limit == math.inf else _positive(limit)
 
 
 def checked(
@@ -82,7 +90,7 @@ def checked(
         flaws=flaws,
         properties=properties,
         workers=1,
-        time_limit=_finite(time_limit),
+        time_limit=finite_limit(time_limit),
         trace_dir=trace_dir,
         flaw_bounds=False,
     )
@@ -110,6 +118,8 @@ def conformed(
     stages: Iterable[str] | None = None,
     seed: int = 0,
     runs: int | None = None,
+    fail_fast: bool = False,
+    progress: ProgressCallback | None = None,
 ) -> Conformance | NodeResult:
     """Run the campaign of an implementation, and require agreement with the spec.
 
@@ -126,8 +136,10 @@ def conformed(
         seed=seed,
         runs=runs,
         workers=1,
-        time_limit=math.inf if time_limit is None else time_limit,
+        time_limit=_positive(time_limit),
+        fail_fast=fail_fast,
         trace_dir=trace_dir,
+        progress=progress,
     )
     report = _evidence(result, doubted)
     if not isinstance(report, api.ConformanceReport):
@@ -279,7 +291,7 @@ def linearized(
         {"instance", "parameters", "flaws", "unlogged"}
     ):
         model = model_of(model)  # It has its own defaults here, whatever a manifest says.
-    options = {**options, "time_limit": _finite(options.get("time_limit"))}
+    options = {**options, "time_limit": finite_limit(options.get("time_limit"))}
     if isinstance(memory := options.get("max_memory"), float):  # such as 2e9
         options["max_memory"] = int(memory) if math.isfinite(memory) else sys.maxsize
     result = api.histories(history, model, one_run=True, **options)

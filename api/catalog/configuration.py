@@ -87,15 +87,15 @@ def configured(file: Path) -> CiConfiguration | None:
     return None if own is None else own.decoded(CiConfiguration)
 
 
-def strictness_in(file: Path) -> bool | None:
-    """The value of `strict` in a file, or None if it has no settings of Quorate.
+def settings_in(file: Path) -> toml.TomlTable | None:
+    """Quorate's settings in a file, if it has any, for taking single keys.
 
     A mistake in another key is left to the commands that read it. Raises ManifestError.
     """
     if not os.path.isfile(file) or "quorate" not in toml.text_of(file, ManifestError):
         return None
     own = _settings(file)
-    return None if own is None else bool(own.table().take("strict", bool, False))
+    return None if own is None else own.table()
 
 
 def _settings(file: Path) -> toml.TomlEntry | None:

@@ -9,9 +9,10 @@ from pathlib import Path
 
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
+from quorate.support.toml import TomlTable
 
 from .built_in import manifests_in
-from .configuration import CiConfiguration, configured, manifests_of, strictness_in
+from .configuration import CiConfiguration, configured, manifests_of, settings_in
 from .loading import PROJECT
 from .manifest import Manifest, ManifestError, describes_a_model, load
 from .model import Model
@@ -77,11 +78,22 @@ def is_strict(model: Model | Manifest, configuration: CiConfiguration | None = N
     """
     if configuration is not None and configuration.strict is not None:
         return configuration.strict
+    settings = _nearest_settings(model)
+    return settings is not None and bool(settings.take("strict", bool, False))
+
+
+def code_time_of(model: Model) -> int | None:
+    """The `code_time` that the nearest `[tool.quorate]` sets, if it does. Raises ManifestError."""
+    settings = _nearest_settings(model)
+    return None if settings is None else settings.take("code_time", int, None)
+
+
+def _nearest_settings(model: Model | Manifest) -> TomlTable | None:
     for folder in (*_own_folder(model), Path.cwd()):
         for place in (folder, *folder.parents):
-            if (found := strictness_in(place / PROJECT)) is not None:
+            if (found := settings_in(place / PROJECT)) is not None:
                 return found
-    return False
+    return None
 
 
 def _own_folder(model: Model | Manifest) -> list[Path]:

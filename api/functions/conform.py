@@ -98,6 +98,7 @@ class _ConformOptions(TypedDict, total=False):
     workers: int | None
     max_states: int | None
     time_limit: float | None
+    fail_fast: bool
     trace_dir: PathLike | None
     cfg: PathLike | None
     progress: ProgressCallback | None
@@ -145,13 +146,15 @@ def conform(
     workers: int | None = None,
     max_states: int | None = None,
     time_limit: float | None = None,
+    fail_fast: bool = False,
     trace_dir: PathLike | None = None,
     cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ConformanceReport | NodeReport]:
     """Test an implementation against a spec, as `quorate conform` does.
 
-    A campaign that chooses its own instances has default limits. `time_limit=math.inf` lifts them.
+    Without a `time_limit`, the project's `code_time` applies, if it sets one. A campaign that
+    chooses its own instances has default limits. `time_limit=math.inf` lifts them all.
     For free nodes, also if they are given by name, the evidence is a `NodeReport`.
     """
     is_unlimited = time_limit == math.inf
@@ -176,7 +179,10 @@ def conform(
         seed=seed or 0,
         runs=runs,
         stages=arguments.stages_of(stages),
+        fail_fast=fail_fast,
     )
+    if not is_unlimited:
+        asked = asked.in_project(named)
     flaws = arguments.names_of("flaws", flaws)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)

@@ -205,7 +205,7 @@ def _of_nodes(
             seconds = limits.time_limit or conform.SECONDS
             return judge.replay(case.trace, _said(case.entry, case.code), seconds, trace_dir)
         asked = conform.ConformRequest(
-            case.code.name, time_limit=limits.time_limit, seed=case.seed, stages=case.stages
+            case.code.name, code_time=limits.time_limit or 0, seed=case.seed, stages=case.stages
         )
         return judge.campaign(asked, trace_dir)
 
@@ -314,7 +314,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         case.code.name,
         workers=None,
         max_states=limits.max_states,
-        time_limit=limits.time_limit,
+        code_time=limits.time_limit or 0,
         seed=case.seed,
         stages=case.stages,
         listed=True,

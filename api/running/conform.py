@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -34,7 +34,7 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.projects import is_strict
+from ..catalog.projects import code_time_of, is_strict
 from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
@@ -65,6 +65,9 @@ STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
 _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
+_LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
+_HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
+_ANY_LIMIT = "set a high `code_time` or --time-limit: without one, each search gets two minutes"
 
 
 @dataclass(frozen=True)
@@ -90,6 +93,9 @@ class ConformRequest:
     """The number of runs of free nodes."""
     strict: bool | None = None
     """None stands for the setting of the model's project."""
+    code_time: float | None = None
+    """The project's time for a campaign, which applies without a `time_limit`. 0 is no limit."""
+    fail_fast: bool = False
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
@@ -104,8 +110,30 @@ class ConformRequest:
     def limits(self) -> tuple[int | None, float | None]:
         """The effective limits in states and seconds."""
         if self.by_itself and self.max_states is None and self.time_limit is None:
-            return STATES, SECONDS
-        return self.max_states, self.time_limit
+            return STATES, self.seconds(SECONDS)
+        return self.max_states, self.seconds(None)
+
+    def seconds(self, default: float | None) -> float | None:
+        """The time for the campaign: the caller's, or else the project's, or else the default."""
+        if self.time_limit is not None:
+            return self.time_limit
+        return default if self.code_time is None else self.code_time or None
+
+    def in_project(self, model: Model) -> ConformRequest:
+        """The request with the `code_time` of a model's project. Raises ManifestError."""
+        return self if self.time_limit else replace(self, code_time=code_time_of(model))
+
+    def advised(self, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+        """The omissions, of which those about time name the setting that has applied."""
+        remedy = ""
+        if self.time_limit is not None:
+            remedy = _HIGHER_OPTION
+        elif self.limits[1] is None:
+            remedy = _ANY_LIMIT
+        return tuple(
+            replace(omission, own_remedy=remedy) if omission.kind in _LATE else omission
+            for omission in omissions
+        )
 
 
 @dataclass(frozen=True)
@@ -140,7 +168,7 @@ class ConformanceReport:
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts. None can turn a divergence, but for those about the spec."""
-        own = tuple(self.result.omissions(beyond=self.asked.beyond))
+        own = self.asked.advised(self.result.omissions(beyond=self.asked.beyond))
         for small in self.chosen:
             own += tuple(untried_in(small.explored.graph.instance))
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
@@ -400,6 +428,7 @@ def _campaign(
         stages=asked.selected,
         are_stages_named=bool(asked.stages),
         strict=bool(asked.strict),
+        fail_fast=asked.fail_fast,
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     family = _family(model, chosen)
@@ -554,10 +583,12 @@ def _command(
         words.append("--beyond")
     if asked.max_states:
         words += ["--max-states", str(asked.max_states)]
-    if asked.time_limit:
-        words += ["--time-limit", f"{asked.time_limit:g}"]
+    if seconds := asked.seconds(None):
+        words += ["--time-limit", f"{seconds:g}"]
     if asked.schedules:
         words += ["--schedules", str(asked.schedules)]
     if asked.seed:
         words += ["--seed", str(asked.seed)]
+    if asked.fail_fast:
+        words.append("--fail-fast")
     return shlex.join(words)

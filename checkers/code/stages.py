@@ -8,6 +8,7 @@ from dataclasses import dataclass, fields
 from enum import Enum
 
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 from quorate.support.suggestions import brief, unknown
 
 CRASHES = 1200
@@ -41,6 +42,16 @@ def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
         if name not in known:
             raise unknown("stage", name, known)
     return tuple(one for one in CampaignStage if one.value in given)
+
+
+def progress_line(stage: str, share: float, deadline: Deadline, detail: str = "") -> str:
+    """The status of a campaign. It is as far as the `share` of its work, or of its time."""
+    left = "no time limit"
+    if deadline.seconds:
+        share = max(share, deadline.elapsed / deadline.seconds)
+        left = f"at most {max(deadline.remaining, 0):.0f} s left"
+    line = f"{stage}: {min(share, 0.99):.0%} done, {left}"
+    return f"{line}; {detail}" if detail else line
 
 
 @dataclass(frozen=True)

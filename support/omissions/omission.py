@@ -42,7 +42,8 @@ class Omission:
     `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
-    `accepted` is the reason with which a manifest accepts a doubt.
+    `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` replaces the remedy
+    of its kind.
     """
 
     kind: BaseKind
@@ -54,6 +55,7 @@ class Omission:
     parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
     steps: tuple[str, ...] = field(default=(), compare=False, repr=False)
     accepted: str = field(default="", repr=False)
+    own_remedy: str = field(default="", repr=False)
 
     @property
     def subjects(self) -> tuple[str, ...]:
@@ -63,7 +65,7 @@ class Omission:
     @property
     def remedy(self) -> str:
         """The step that would close it."""
-        return self.kind.remedy
+        return self.own_remedy or self.kind.remedy
 
     def __str__(self) -> str:
         parts = self.scope, self.kind.template.format(self.subject), self.detail

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from quorate.checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
 from quorate.checkers.code.nodes.results import NodeResult
+from quorate.checkers.code.stages import progress_line
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
@@ -61,7 +62,7 @@ def run(
 ) -> NodeReport:
     """Run a campaign, and save its failures. Raises UsageError, SpecErrors."""
     has_default_limit = asked.by_itself and asked.runs is None
-    deadline = Deadline(asked.time_limit or (SECONDS if has_default_limit else None))
+    deadline = Deadline(asked.seconds(SECONDS if has_default_limit else None))
     listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
     runs = asked.runs or next(filter(None, listed), RUNS)
     total = NodeResult()
@@ -70,7 +71,9 @@ def run(
 
         def tell(result: NodeResult) -> None:
             failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
-            progress.say(f"{total.runs + result.runs:,} of {counted(runs, 'run')}{failed}")
+            done = total.runs + result.runs
+            detail = f"{done:,} of {counted(runs, 'run')}{failed}"
+            progress.say(progress_line("runs", done / runs, deadline, detail))
 
         try:
             with plan.tester() as trial, trial.running(asked.seed):
@@ -88,6 +91,7 @@ def run(
                         seed=asked.seed,
                         runs=part.runs,
                         deadline=deadline.within(deadline.remaining * share),
+                        stops_at_first=asked.fail_fast,
                         on_progress=tell,
                     )
                 total = _added(total, result) if testers else result
@@ -98,7 +102,7 @@ def run(
             if not testers:
                 return unstarted(plan, _command(plan, asked))
             total.was_interrupted = True
-        return reported(
+        report = reported(
             resized,
             testers[-1] if total.failures else testers[0],
             replace(total, seconds=deadline.elapsed),
@@ -107,6 +111,8 @@ def run(
             sizes=[len(tester.layout.hosts) for tester in testers],
             left_out=_left_out(guides, total, asked),
         )
+    summary = replace(report.summary, omissions=asked.advised(report.summary.omissions))
+    return replace(report, summary=summary)
 
 
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
@@ -182,8 +188,10 @@ def _command(plan: ClusterPlan, asked: ConformRequest) -> str:
         words += ["--flaw", flaw]
     if asked.runs:
         words += ["--runs", str(asked.runs)]
-    if asked.time_limit:
-        words += ["--time-limit", f"{asked.time_limit:g}"]
+    if seconds := asked.seconds(None):
+        words += ["--time-limit", f"{seconds:g}"]
     if asked.seed:
         words += ["--seed", str(asked.seed)]
+    if asked.fail_fast:
+        words.append("--fail-fast")
     return shlex.join(words)

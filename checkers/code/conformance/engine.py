@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain, islice
@@ -62,6 +63,8 @@ class ConformanceOptions:
     are_stages_named: bool = False
     strict: bool = False
     """True if a missing guard or a wrong result is a failure, and not only a doubt."""
+    fail_fast: bool = False
+    """True if a stage ends at its first failure, and looks for no other or shorter one."""
 
 
 @dataclass(frozen=True)
@@ -105,6 +108,7 @@ class TransitionTester:
         self.instance = self.explored.graph.instance
         self.deadline = NO_DEADLINE
         self.seconds = 0.0
+        self._has_failed = mmap.mmap(-1, 1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)
@@ -163,6 +167,8 @@ class TransitionTester:
                 self.ended = StopReason.STUCK
             elif stuck and self.deadline.is_over and self.ended is StopReason.DONE:
                 self.ended = StopReason.LATE
+            if self._has_failed[0]:
+                break
             if self.ended is StopReason.DONE:
                 wanted, walks = self._planned()
                 if not wanted:
@@ -236,7 +242,9 @@ class TransitionTester:
         """
         deadline = self.deadline if done is None else NO_DEADLINE
         patience = self.options.step_limit
-        done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
+        if done is None:
+            done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
+            walks = self._while_open(walks, done)
         drive = CodeWalkDriver(
             spec=self.spec,
             adapter=self.adapter,
@@ -256,6 +264,16 @@ class TransitionTester:
             if failure.move is not None:
                 done.failing[failure.move] = True
         return done, ended
+
+    def _while_open(self, walks: Iterable[PlannedWalk], done: WalkResults) -> Iterator[PlannedWalk]:
+        """Yield walks; with `fail_fast`, until any worker has a failure."""
+        for walk in walks:
+            if self._has_failed[0]:
+                return
+            yield walk
+            outcomes = (failure.outcome for failure in done.failures)
+            if self.options.fail_fast and set(outcomes) - {Outcome.INCONCLUSIVE}:
+                self._has_failed[0] = True
 
     def _tell(self, steps: int) -> None:
         steps += self.done.steps
@@ -340,7 +358,12 @@ class TransitionTester:
     def late(self) -> Iterator[str]:
         """The reason for transitions that time has left undriven, unless exploring has given it."""
         if self.graph.reason is not SearchEnd.TIME_LIMIT:
-            yield f"the limit of {counted(self.options.time_limit or 0, 'second')} was reached"
+            yield self._time_is_up
+
+    @property
+    def _time_is_up(self) -> str:
+        seconds = round(self.options.time_limit or 0, 6)
+        return f"the limit of {counted(seconds, 'second')} was reached"
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""
@@ -359,8 +382,7 @@ class TransitionTester:
             case SearchEnd.MAX_STATES:
                 yield f"the limit of {counted(options.max_states or 0, 'state')} was reached"
             case SearchEnd.TIME_LIMIT:
-                seconds = counted(options.time_limit or 0, "second")
-                yield f"the limit of {seconds} was reached while exploring"
+                yield f"{self._time_is_up} while exploring"
             case SearchEnd.MEMORY:
                 yield "the memory limit was reached while exploring"
         match self.ended:

@@ -197,3 +197,18 @@ def test_a_spec_that_is_not_compiled_has_the_same_guides(project):
 
 def test_a_message_without_a_text_is_drawn_with_its_fields(project):
     assert "Update(count=1)" in conform(project, "SendsObjects").out
+
+
+def test_fail_fast_ends_the_runs_at_the_first_failure(project, manual_clock):
+    words = "Overwrites", "--runs", 6, "--json", "-"
+    found = conform(project, *words, "--fail-fast").json
+    assert found["verdict"] == "violated"
+    assert found["runs"] < conform(project, *words).json["runs"] == 6
+
+
+def test_free_nodes_obey_code_time_and_show_what_is_left(project, manual_clock):
+    with Path("pyproject.toml").open("a") as settings:
+        settings.write("\ncode_time = 777\n")
+    heard = []
+    assert api.conform("tally", against="glue.py:Right", runs=4, progress=heard.append)
+    assert "runs: 50% done, at most 777 s left; 2 of 4 runs" in map(str, heard)

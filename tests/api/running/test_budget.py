@@ -1,0 +1,101 @@
+"""The time of a campaign is the same setting everywhere, and a campaign can end at a failure."""
+
+from __future__ import annotations
+
+import math
+from pathlib import Path
+
+import pytest
+
+from quorate import api
+from quorate.checkers.code.conformance import campaign, larger
+from quorate.cli import plugin
+from quorate.support.errors import UsageError
+from quorate.tests.api.running.test_campaign import STORE, conform, put
+
+pytestmark = pytest.mark.usefixtures("quorate")
+
+
+@pytest.fixture(autouse=True)
+def no_doubts_in_our_summary(monkeypatch):
+    monkeypatch.setattr(plugin, "_record", lambda *_: None)
+
+
+@pytest.fixture
+def limits(monkeypatch):
+    """The time limits of the campaigns so far, in any process. Each campaign is cut short."""
+    run = campaign.run_campaign
+    file = Path("limits.txt").resolve()
+
+    def noted(instances, adapter, options, family):
+        with file.open("a") as lines:
+            print(options.time_limit, file=lines)
+        return run(instances, adapter, options, family)
+
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=0")
+    monkeypatch.setattr(campaign, "run_campaign", noted)
+    monkeypatch.setattr(larger, "run_larger", lambda *_, **__: larger.LargerRuns(is_complete=False))
+    return lambda: file.read_text().split()
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+@pytest.mark.parametrize(("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None)])
+def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
+    put("clearing", settings=setting)
+    assert quorate("ci").status == 0
+    assert quorate("conform", "shelf", "--instance", "clearing").status == 0
+    assert api.conform("shelf")
+    check_code("shelf")
+    assert limits() == [str(limit)] * 4
+
+
+@pytest.mark.parametrize(
+    ("setting", "given", "limit", "advice"),
+    [
+        ("code_time = 777", None, "777", "raise `code_time`"),
+        ("", None, "60.0", "raise `code_time`"),
+        ("code_time = 777", 888, "888", "give a higher --time-limit, or a higher `time_limit`"),
+        ("code_time = 777", math.inf, "None", "set a high `code_time`"),
+    ],
+)
+def test_a_doubt_advises_the_setting_that_has_applied(
+    limits, manual_clock, setting, given, limit, advice
+):
+    put("clearing", settings=setting)
+    doubts = api.conform("shelf", time_limit=given).document()["doubts"]
+    (late,) = (doubt for doubt in doubts if doubt["kind"] == "untested_work")
+    assert limits() == [limit]
+    assert late["remedy"].startswith(advice)
+
+
+@pytest.mark.parametrize("value", ["-1", '"long"'])
+def test_a_wrong_code_time_is_refused(value):
+    put("clearing", settings=f"code_time = {value}")
+    with pytest.raises(UsageError, match="code_time"):
+        api.conform("shelf.py", against="adapter.py:Adapter")
+
+
+def test_a_fixture_takes_a_limit_that_is_over_at_once(check_code):
+    put("large")
+    with pytest.raises(pytest.fail.Exception, match="the limit of 0 seconds was reached"):
+        check_code("shelf", time_limit=0)
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+@pytest.mark.parametrize(("silence", "speaks"), [(0, True), (math.inf, False)])
+def test_the_fixture_shows_its_progress(check_code, monkeypatch, request, capfd, silence, speaks):
+    put("clearing")
+    monkeypatch.setattr(plugin, "_SILENCE", silence)
+    with monkeypatch.context() as patch:
+        patch.setattr(request.config.pluginmanager, "getplugin", lambda _: None)
+        check_code("shelf")
+    assert (f"{request.node.name}: exploring" in capfd.readouterr().err) is speaks
+
+
+def test_fail_fast_looks_for_no_second_failure(quorate):
+    wrong = STORE.replace("self.items = 0", "self.items = -1").replace("+= 1", "+= 2")
+    put("clearing", store=wrong)
+    assert len(conform(quorate)["groups"]) == 2
+    found = conform(quorate, "--fail-fast")
+    assert (found["verdict"], len(found["groups"])) == ("diverged", 1)
+    assert found["command"].endswith("--fail-fast")
