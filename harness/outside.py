@@ -21,7 +21,7 @@ _SLOTS = 256  # the number of notes
 _SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
 _OMITTED = "o"  # marks a note that has the name of an omission's kind, and its subject
-_RELAYED = "s"  # the note that a run has used a real server under the scheduler
+_RESOURCE = "s"  # marks a note that has the profile of a resource in use
 
 _record: OutsideRecord | None = None
 
@@ -135,15 +135,15 @@ def has_connected() -> bool:
     return _record is not None and bool(_record.places(Contact.CONNECTED))
 
 
-def note_relay() -> None:
-    """Note that a run has a scheduled connection to a real server."""
+def note_resource(profile: str) -> None:
+    """Note the profile of a resource that a run uses, if a record is being made."""
     if _record is not None:
-        _record._add(_RELAYED)
+        _record._add(_RESOURCE + profile)
 
 
-def has_relayed() -> bool:
-    """True if a run has had such a connection. It then costs many times as much as one without."""
-    return _record is not None and bool(_record._notes(_RELAYED))
+def resources_noted() -> list[str]:
+    """The profiles that runs have noted so far."""
+    return [] if _record is None else _record._notes(_RESOURCE)
 
 
 def stalled_lines(stall: WorkerStalled) -> list[str]:

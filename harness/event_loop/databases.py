@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary, WeakSet
 
 from quorate.support.omissions import Omission, OmissionKind
 
-from .resources import Point, PointKind
+from .resources import Point, PointKind, RunProfile
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
@@ -33,6 +33,7 @@ class SqliteDatabases:
     """
 
     name = SQLITE
+    profile = RunProfile(points=frozenset({PointKind.COMMIT}))
 
     def __init__(self, loop: Any) -> None:
         self._loop = loop
@@ -67,6 +68,7 @@ class SqliteDatabases:
         if not self._is_watching or (host := self._loop.hosts.owner(SQLITE)) is None:
             return None
         if host not in self.watchers:
+            self.profile.note()
             self.watchers[host] = CommitWatcher(partial(self._before_statement, host))
         return self.watchers[host]
 

@@ -20,7 +20,7 @@ from quorate.support.plurals import counted
 
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import Line, await_stack, caller, innermost_line, program_frames
-from .resources import Point, PointKind
+from .resources import Point, PointKind, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
 from .threaded.threads import actor, current_group, local
@@ -51,6 +51,7 @@ class FileWatcher:
     """
 
     name = FILES
+    profile = RunProfile(points=frozenset({PointKind.WRITE, PointKind.SYNC}))
 
     def __init__(self, loop: Any) -> None:
         self.disk = Disk()
@@ -126,6 +127,8 @@ class FileWatcher:
         if (host := self.host()) is not None:
             change.host = host
             change.key = self._scheduler.numbered(f"{host.name} change ")
+            if not self.changed:
+                self.profile.note()
             self.changed.add(change.inode)
             self.has_written |= isinstance(change, Write)
             self._loop.faults.machines.note(host, change)

@@ -8,6 +8,7 @@ from typing import Protocol
 
 from quorate.support.omissions import Omission
 
+from .. import outside
 from .scheduler import TaskGroup
 
 
@@ -19,6 +20,28 @@ class PointKind(Enum):
     WRITE = "write"
     SYNC = "sync"
     COMMIT = "commit"
+    ROUND_TRIP = "round trip"  # to another process; as a place to crash, a write or a commit
+    ANSWER = "answer"  # to a commit, which may be lost
+
+
+@dataclass(frozen=True)
+class RunProfile:
+    """The `cost` of a run with a resource, in runs without any, and its kinds of point."""
+
+    cost: int = 1
+    points: frozenset[PointKind] = frozenset()
+
+    def note(self) -> None:
+        """Record that a run uses the resource. The campaign makes its plan from that."""
+        names = sorted(kind.name for kind in self.points)
+        outside.note_resource(" ".join([str(self.cost), *names]))
+
+    @classmethod
+    def noted(cls) -> RunProfile:
+        """The profile of all resources that the recorded runs have used, in any process."""
+        notes = [note.split() for note in outside.resources_noted()]
+        cost = max((int(words[0]) for words in notes), default=1)
+        return cls(cost, frozenset(PointKind[name] for words in notes for name in words[1:]))
 
 
 @dataclass(frozen=True)
@@ -48,10 +71,11 @@ class Resource(Protocol):
     """Something outside a host's memory that its code uses.
 
     A resource asks `Hosts.owner` whose code runs, and announces its points to `Hosts.announce`.
-    Each run has resources of its own.
+    Each run has resources of its own. A resource notes its `profile` when it comes into use.
     """
 
     name: str
+    profile: RunProfile
 
     def watch(self, *, is_on: bool) -> None:
         """Begin or end a step that a crash may interrupt at any of its points."""

@@ -16,6 +16,7 @@ from quorate.harness import outside
 from quorate.harness.adapter import Adapter, CancellableAdapter, Control, is_threaded, loses_answers
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.event_loop.resources import RunProfile
 from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.fail_stop import surviving_exits
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
@@ -27,7 +28,8 @@ from quorate.support.processes import ProcessDied
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.trace import Outcome, Setting, stored
 
-from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
+from ..stages import CampaignCounts, CampaignStage
+from .campaign_plan import TRANSITIONS, CampaignPlan, Part, Work
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .tested_guards import GuardVerdict, TestedGuard, combined
@@ -41,22 +43,6 @@ if TYPE_CHECKING:
     from .overlap.crashes import CrashTester
     from .overlap.states import SampledStates
 
-_SHARES = {
-    CampaignStage.TRANSITIONS: 4,
-    CampaignStage.LARGER: 3,
-    CampaignStage.CRASHES: 2,
-    CampaignStage.OVERLAPS: 2,
-    CampaignStage.GUARDS: 2,
-}
-"""The weights by which the time that is left is divided among the stages that are left."""
-_SHARES_ON_SERVER = _SHARES | {CampaignStage.OVERLAPS: 3}
-"""The same for code on a real server, whose transactions leave few ways to crash."""
-_FEWER_ON_SERVER = {CampaignStage.CRASHES: 6, CampaignStage.OVERLAPS: 2, CampaignStage.GUARDS: 10}
-"""The divisors of the default counts there."""
-_IN_LARGER = 4
-"""One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
-_LOSING_STEPS = 60
-"""The steps whose commits lose their answers, unless fewer crashes are asked for."""
 SECONDS = 120.0
 """The time of a search through schedules, if the campaign has no limit."""
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
@@ -108,8 +94,8 @@ def run_campaign(
 ) -> CampaignResult:
     """Run the stages in instances that are given smallest first, until one finds a divergence.
 
-    The verdict needs every transition of the named instance, or else of the smallest, unless the
-    code uses a real server. All other work that does not fit into the time limit is a doubt.
+    The verdict needs every transition of the named instance, or else of the smallest, unless
+    runs are rationed. All other work that does not fit into the time limit is a doubt.
     Larger instances need a `family`.
 
     If a failure with several workers does not repeat, one worker runs the campaign again.
@@ -146,14 +132,6 @@ class _Finding:
     group: DivergenceGroup
 
 
-class _Part(NamedTuple):
-    """A piece of work after the transitions, with its weight in the division of time."""
-
-    stage: CampaignStage
-    weight: float
-    work: Callable[[Deadline], None]
-
-
 class _StartStates(NamedTuple):
     """An instance, a small one of its kind, and the states in which steps are interrupted."""
 
@@ -183,7 +161,6 @@ class _Campaign:
     family: InstanceFamily | None
     deadline: Deadline
     testers: list[TransitionTester] = field(default_factory=list)
-    counts: CampaignCounts = field(default_factory=CampaignCounts.configured)
 
     ran: list[CampaignStage] = field(default_factory=list)
     finding: _Finding | None = None
@@ -197,11 +174,23 @@ class _Campaign:
     guards: list[TestedGuard] = field(default_factory=list)
     guard_steps: int = 0
     tolerated: list[DivergenceGroup] = field(default_factory=list)
-    is_on_server: bool = False
     are_overlaps_late: bool = False
     was_interrupted: bool = False
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        options = self.options
+        counts = CampaignCounts.configured()
+        if options.schedules and not counts.skips(CampaignStage.OVERLAPS):
+            counts = replace(counts, schedules=options.schedules)
+        self.plan = CampaignPlan(
+            stages=options.stages,
+            counts=counts,
+            is_scheduled=self.adapter.control is Control.SCHEDULED,
+            can_grow=self.family is not None,
+            fail_fast=options.fail_fast,
+        )
 
     def completed(self, instances: Sequence[ExploredInstance]) -> CampaignResult:
         """Run the stages, up to an interrupt, and add them up."""
@@ -210,7 +199,7 @@ class _Campaign:
             TransitionTester(instance, self.adapter, self.options, compared)
             for instance in instances
         ]
-        is_scheduled = self.adapter.control is Control.SCHEDULED  # Intercepting anew takes time.
+        is_scheduled = self.plan.is_scheduled  # Intercepting anew takes time.
         with outside.recording() as record:
             try:
                 with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
@@ -249,27 +238,21 @@ class _Campaign:
 
     def _run(self) -> None:
         """Run the stages. Time that is left goes to the work that can be resumed."""
-        later = list(self._later_parts())
-        weights = _SHARES[CampaignStage.TRANSITIONS] + sum(part.weight for part in later)
+        later = list(self.plan.later_parts())
+        weights = TRANSITIONS.weight + sum(part.weight for part in later)
         least = self.deadline.remaining / weights / 2  # for each weight, if earlier work overruns
 
-        def share(weight: float, rest: Sequence[_Part]) -> Deadline:
+        def share(weight: float, rest: Sequence[Part]) -> Deadline:
             whole = weight + sum(part.weight for part in rest)
             return Deadline(weight * max(self.deadline.remaining / whole, least))
 
-        self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
-        self.is_on_server = outside.has_relayed()
-        if self.is_on_server and is_threaded(self.adapter):
-            from quorate.harness.event_loop.intercepting import wrap_all_locks_once
-
-            wrap_all_locks_once.cache_clear()  # The steps may have imported modules with locks.
-            wrap_all_locks_once()
-        later = list(self._later_parts())
-        for at, (stage, weight, work) in enumerate(later, 1):
-            if outside.has_connected():  # Workers would disturb each other on that server.
-                self.options = replace(self.options, workers=1)
-            self._run_part(stage, work, share(weight, later[at:]))
-        if self.is_on_server and any(search.is_late for search in self.crash_searches):
+        self._drive(share(TRANSITIONS.weight, later))
+        self._wrap_new_locks()
+        later = list(self.plan.later_parts())
+        for at, part in enumerate(later, 1):
+            work = partial(self._work, part)
+            self._run_part(part.work.stage, work, share(part.weight, later[at:]))
+        if self.plan.is_rationed and any(search.is_late for search in self.crash_searches):
             is_shared = any(tester.ended is StopReason.LATE for tester in self.testers)
             spare = Deadline(self.deadline.remaining / (2 if is_shared else 1))
             self._run_part(CampaignStage.CRASHES, self._resume_crashes, spare)
@@ -287,6 +270,7 @@ class _Campaign:
     ) -> None:
         if not self._can_go_on(stage):
             return
+        self._revise_plan()
         self.ran += {stage}.difference(self.ran)
         self.options.progress(f"stage {stage.value}")
         try:
@@ -296,55 +280,41 @@ class _Campaign:
         except Limit.TIME.reached():
             self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
 
-    def _later_parts(self) -> Iterator[_Part]:
-        """The work that applies, in order. That in the small instances has shorter findings."""
-        options = self.options
-        counts = self.counts
-        chosen = {stage for stage in options.stages if not counts.skips(stage)}
-        has_larger = CampaignStage.LARGER in chosen and self.family is not None
-        schedules = options.schedules or counts.schedules
-        searches = [
-            (CampaignStage.CRASHES, self._crash, counts.crashes, CRASHES),
-            (CampaignStage.OVERLAPS, self._overlap, schedules, SCHEDULES),
-        ]
-        is_open = self.adapter.control is Control.SCHEDULED
-        searches = [search for search in searches if is_open and search[0] in chosen]
-        shares = _SHARES
-        if self.is_on_server:
-            shares = _SHARES_ON_SERVER
-            searches = [
-                (stage, search, given, usual // _FEWER_ON_SERVER[stage])
-                for stage, search, given, usual in searches
-            ]
-        for stage, search, given, usual in searches:
-            for_larger = usual // _IN_LARGER if has_larger else 0
-            most = given or usual - for_larger
-            yield _Part(stage, shares[stage], partial(search, partial(self._in_small, stage), most))
-        # Without the transitions, it is not yet known if the code uses a server.
-        may_commit = self.is_on_server or CampaignStage.TRANSITIONS not in chosen
-        has_answers = is_open and may_commit and CampaignStage.CRASHES in chosen
-        steps = min(counts.crashes or _LOSING_STEPS, _LOSING_STEPS)
-        if has_answers:
-            in_all = partial(self._in_small, CampaignStage.TRANSITIONS)
-            yield _Part(CampaignStage.CRASHES, 1, partial(self._lose_answers, in_all, steps))
-        if has_larger:
-            yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
-            for stage, search, given, usual in searches:
-                work = partial(search, self._in_larger, (given or usual) // _IN_LARGER)
-                yield _Part(stage, shares[stage] * 2 / _IN_LARGER, work)
-            if has_answers:
-                work = partial(self._lose_answers, self._in_larger, steps // _IN_LARGER)
-                yield _Part(CampaignStage.CRASHES, 2 / _IN_LARGER, work)
-        if CampaignStage.GUARDS in chosen:  # It is last, since a forbidden step may hang.
-            yield _Part(CampaignStage.GUARDS, shares[CampaignStage.GUARDS], self._test_guards)
+    def _revise_plan(self) -> None:
+        """Take into account what the runs so far have shown about the code."""
+        self.plan = replace(self.plan, resources=RunProfile.noted())
+        if outside.has_connected():  # Workers would disturb each other on that server.
+            self.options = replace(self.options, workers=1)
 
-    def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
-        """The small instances in which a stage has something to do."""
-        if stage is CampaignStage.CRASHES:
+    def _wrap_new_locks(self) -> None:
+        """The steps may have imported modules with locks. Rationed runs cannot each look."""
+        self._revise_plan()
+        if self.plan.is_rationed and is_threaded(self.adapter):
+            from quorate.harness.event_loop.intercepting import wrap_all_locks_once
+
+            wrap_all_locks_once.cache_clear()
+            wrap_all_locks_once()
+
+    def _work(self, part: Part, deadline: Deadline) -> None:
+        methods = {
+            Work.CRASHES: self._crash,
+            Work.OVERLAPS: self._overlap,
+            Work.LOST_ANSWERS: self._lose_answers,
+            Work.LARGER: self._run_larger,
+            Work.GUARDS: self._test_guards,
+        }
+        methods[part.work](part, deadline)
+
+    def _starts(self, part: Part) -> list[_StartStates]:
+        """The instances in which a part has something to do."""
+        if part.is_in_larger:
+            return self._in_larger()
+        testers = self.testers
+        if part.work is Work.CRASHES:
             cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
-            testers = [tester for tester in self.testers if cancels or _crashes_in(tester)]
-        else:
-            testers = [tester for tester in self.testers if tester.done.failures] or self.testers
+            testers = [tester for tester in testers if cancels or _crashes_in(tester)]
+        elif part.work is not Work.GUARDS:
+            testers = [tester for tester in testers if tester.done.failures] or testers
         return [_StartStates(tester.explored, tester.instance, tester.spec) for tester in testers]
 
     def _in_larger(self) -> list[_StartStates]:
@@ -353,7 +323,7 @@ class _Campaign:
 
         options = self.options
         for instance, runs in self.agreed[len(self.larger_starts) :]:
-            tester = OverlapTester(instance, self.adapter, options.flaws)
+            tester = OverlapTester(instance, self.adapter, options.flaws, plan=self.plan)
             states = tester.states_along(runs, options.seed, options.workers, self.deadline)
             self.larger_starts.append(_StartStates(self._nearest(instance), instance, states))
         return self.larger_starts
@@ -400,7 +370,7 @@ class _Campaign:
             why = tester.done.failures[0].reason
             self.omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(name, why))
 
-    def _run_larger(self, deadline: Deadline) -> None:
+    def _run_larger(self, part: Part, deadline: Deadline) -> None:
         from .larger import run_larger
 
         options = self.options
@@ -419,8 +389,9 @@ class _Campaign:
             properties=family.properties,
             model=family.model,
             threshold=family.threshold(),
+            plan=self.plan,
         )
-        found = search(runs=self.counts.runs, deadline=deadline)
+        found = search(runs=self.plan.counts.runs, deadline=deadline)
         if not (found.is_complete or found.steps or INTERRUPTION in found.omissions):
             # Preparing many runs took all the time. A single one needs little preparation.
             found = replace(search(runs=1, deadline=Deadline(deadline.seconds)), is_complete=False)
@@ -440,19 +411,18 @@ class _Campaign:
         if INTERRUPTION in found.omissions:
             self._note_interrupt()
         elif not (found.is_complete or found.finding):
-            self._note_late("runs in larger instances", found.steps)
+            self._note_late(part.work.value, found.steps)
         self.agreed = found.agreed
         if found.finding is not None:
             about = self._nearest(found.finding.instance)
             self.finding = _Finding(CampaignStage.LARGER, about, *found.finding)
 
-    def _crash(
-        self, starts: Callable[[], list[_StartStates]], left: int, deadline: Deadline
-    ) -> None:
+    def _crash(self, part: Part, deadline: Deadline) -> None:
         from .overlap.crashes import CrashTester
 
-        for start, parts in self._divided(starts()):
-            tester = CrashTester(start.instance, self.adapter, self.options.flaws)
+        left = part.amount
+        for start, parts in self._divided(self._starts(part)):
+            tester = CrashTester(start.instance, self.adapter, self.options.flaws, plan=self.plan)
             search = _CrashSearch(start, tester, max(left // parts, 1))
             self.crash_searches.append(search)
             self._advance(search, deadline, parts)
@@ -470,21 +440,20 @@ class _Campaign:
         if group is not None:
             self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
-    def _lose_answers(
-        self, starts: Callable[[], list[_StartStates]], steps: int, deadline: Deadline
-    ) -> None:
+    def _lose_answers(self, part: Part, deadline: Deadline) -> None:
         from .overlap.lost_answers import LostAnswerTester
 
         if not loses_answers(self.adapter):
             why = "the adapter has `lost_answers = False`"
             self.omissions.append(OmissionKind.NO_LOST_ANSWER.of(why))
             return
-        for (about, instance, states), parts in self._divided(every := starts()):
-            tester = LostAnswerTester(instance, self.adapter, self.options.flaws)
+        for (about, instance, states), parts in self._divided(every := self._starts(part)):
+            tester = LostAnswerTester(instance, self.adapter, self.options.flaws, plan=self.plan)
             own, options = self._allowance("lost answers", deadline, parts)
-            most = 1 + steps // len(every)
+            most = 1 + part.amount // len(every)
             found, group = tester.searched(states, most, own.remaining, **options)
-            if not outside.has_relayed():
+            self._revise_plan()
+            if not self.plan.can_lose_answers:
                 continue
             self.lost_answers += found.count
             for omission in found.omissions:
@@ -493,7 +462,7 @@ class _Campaign:
                 else:
                     self.omissions.append(omission)
             if found.is_late:
-                self._note_late("lost answers to commits", self.lost_answers)
+                self._note_late(part.work.value, self.lost_answers)
             if group is not None:
                 self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
@@ -529,13 +498,12 @@ class _Campaign:
         if any(found.can_leave_unsent for found in every) and losses and not any(losses):
             self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
 
-    def _overlap(
-        self, starts: Callable[[], list[_StartStates]], left: int, deadline: Deadline
-    ) -> None:
+    def _overlap(self, part: Part, deadline: Deadline) -> None:
         from .overlap.running import OverlapTester
 
-        for (about, instance, states), parts in self._divided(starts()):
-            tester = OverlapTester(instance, self.adapter, self.options.flaws)
+        left = part.amount
+        for (about, instance, states), parts in self._divided(self._starts(part)):
+            tester = OverlapTester(instance, self.adapter, self.options.flaws, plan=self.plan)
             own, options = self._allowance("overlapping steps", deadline, parts)
             found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
             left -= found.search.schedules + found.search.trivial
@@ -545,15 +513,13 @@ class _Campaign:
             else:
                 self._note_hindrances(found)
 
-    def _test_guards(self, deadline: Deadline) -> None:
+    def _test_guards(self, part: Part, deadline: Deadline) -> None:
         from .guards.tester import check_guards
 
         stage = CampaignStage.GUARDS
-        fewer = _FEWER_ON_SERVER[stage] if self.is_on_server else 1
-        left = self.counts.guard_steps or GUARD_STEPS // fewer
+        left = part.amount
         claims = None if self.family is None else self.family.properties
-        starts = [_StartStates(x.explored, x.instance, x.spec) for x in self.testers]
-        for (about, instance, _), parts in self._divided(starts):
+        for (about, instance, _), parts in self._divided(self._starts(part)):
             own, _ = self._allowance("guards", deadline, parts)
             steps = left // parts
             with surviving_exits():
@@ -675,7 +641,7 @@ class _Campaign:
             doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
         for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
-            is_sample_enough = self.is_on_server and tester.done.covered.any()
+            is_sample_enough = self.plan.is_rationed and tester.done.covered.any()
             if tester is self._needed and not (tester.fits or is_sample_enough):
                 reasons += tester.late()
             else:

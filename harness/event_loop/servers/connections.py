@@ -19,13 +19,13 @@ from typing import Any, Protocol
 
 from quorate.support.omissions import Omission, OmissionKind
 
-from ...outside import note_omission, note_relay
+from ...outside import note_omission
 from ...servers.contract import Address, Request, Server, Unschedulable
 from ...servers.protocols import WireProtocol
 from ...user_errors import place
 from ..frames import responsible_line
 from ..hosts import running_actor
-from ..resources import Point, PointKind
+from ..resources import Point, PointKind, RunProfile
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
 from ..threaded import threads
 from ..threaded.tracing import untraced
@@ -116,6 +116,12 @@ class ServerConnections:
     """See `Resource`."""
 
     name = SERVERS
+    profile = RunProfile(
+        cost=5,
+        points=frozenset(
+            {PointKind.WRITE, PointKind.COMMIT, PointKind.ROUND_TRIP, PointKind.ANSWER}
+        ),
+    )
 
     def __init__(self, loop: Any) -> None:
         self.loop = loop
@@ -150,7 +156,7 @@ class ServerConnections:
         self.open.append(connection)
         if not self.is_used:
             self.is_used = True
-            note_relay()
+            self.profile.note()
         return connection
 
     @contextmanager

@@ -15,7 +15,6 @@ from quorate.checkers.specs.second_opinion.aliasing import may_differ
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.outside import has_relayed
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.traps import is_limit, unsafe_store
 from quorate.language.instance import Instance
@@ -29,6 +28,7 @@ from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome, Trace, setting_text
 
+from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import DivergenceGroup, campaign_meta
 from ..workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
@@ -50,8 +50,7 @@ _PILED = 1000  # steps of the code in a size past its threshold
 _PILES = 10  # runs in such a size
 _WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
-_ON_SERVER = 5  # the cost of a run on a real server
-_ON_SERVER_STEPS = 200  # of each size there
+_RATION = 200  # steps of each size, if runs are rationed
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
 
 
@@ -111,6 +110,7 @@ def run_larger(
     properties: Collection[str] | None = None,
     model: str = "SPEC",
     threshold: int = 0,
+    plan: CampaignPlan = IN_MEMORY,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
 
@@ -124,9 +124,9 @@ def run_larger(
     cost = _cost(sizes.example, adapter)
     if cost > _INTERPRETED:
         sizes.threshold = 0  # Such code has too few runs to spare any.
-    is_rationed = has_relayed() and not runs
+    is_rationed = plan.is_rationed and not runs
     if is_rationed:
-        cost = max(cost, _ON_SERVER)
+        cost = max(cost, plan.resources.cost)
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(
         sizes=sizes,
@@ -369,7 +369,7 @@ class _Search:
             runs, result.spec_failure = with_capacity(instance, drawn)
             driven: Iterable[SpecRun] = runs
             if self.is_rationed:
-                runs = list(_first_steps(runs, _ON_SERVER_STEPS))
+                runs = list(_first_steps(runs, _RATION))
                 driven = chain(runs[:1], takewhile(lambda _: not ration.is_over, runs[1:]))
             counts = result.counts
             result.failure = self.code.failure(instance, size.parameters, driven, counts, tell)

@@ -16,7 +16,6 @@ from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.history import Event, History
-from quorate.harness.outside import has_relayed
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node
 from quorate.support.limits import NO_DEADLINE, Deadline
@@ -29,6 +28,7 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
 from ...stages import CRASHES
+from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
@@ -107,19 +107,20 @@ class CrashTester(CaseRunner):
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
         """Try about `most` faults of each kind, in a sample of the steps out of some states.
 
-        On a real server, a further call goes on where time ran out, and reports on both.
+        If runs are rationed, a further call goes on where time ran out, and reports on both.
         """
         states = sampled(spec, seed)
-        if has_relayed():
+        if self.plan.is_rationed:
             if not self._tried:
                 cases = self._sample(states, max(most, CRASHES), seed)
                 self._waiting = ranked(self._trials(cases))
             untried = self._strike_by_rank(-(-most // _IN_GROUP), workers, Deadline(seconds))
         else:
             cases = self._sample(states, most, seed)
-            found = self._each(self._struck, cases, workers, Deadline(seconds))
+            strike = self._struck_and_weighed if self.plan.fail_fast else self._struck
+            found = self._each(strike, cases, workers, Deadline(seconds), _is_decisive)
             self._tried = list(zip(cases, found, strict=False))
-            untried = len(cases) - len(found)
+            untried = 0 if any(map(_is_decisive, found)) else len(cases) - len(found)
         results = _without_wrong_guesses(self._tried)
         runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
         decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
@@ -153,7 +154,7 @@ class CrashTester(CaseRunner):
             striking=_striking(runs),
             can_leave_unsent=bool(sent),
             points=Counter(kind.value for fault, kind in judged if fault == CRASH and kind),
-            nodes=tuple(_guesses(results)),
+            nodes=tuple(_guesses(results, self.plan)),
             struck=frozenset(case.steps[0].action for case, _ in runs if case.fault == CRASH),
         )
         return coverage, group
@@ -287,7 +288,13 @@ class CrashTester(CaseRunner):
 
     def _struck_at(self, trial: CrashTrial) -> _StruckStep:
         case, places = trial
-        struck = self._struck(case, places.among)
+        return self._struck_and_weighed(case, places.among)
+
+    def _struck_and_weighed(
+        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
+    ) -> _StruckStep:
+        """Also find out if the case is decisive, or a sign."""
+        struck = self._struck(case, chosen)
         failed = [run for run in struck.runs if _has_failed(case, run, ())]
         if case.lanes[1:] or struck.node.is_holder:
             return struck
@@ -415,6 +422,10 @@ def _has_failed(case: OverlapCase, run: _FaultRun, harmless: Container[str]) -> 
     return not (may_be_half and case.steps[0].action in harmless)
 
 
+def _is_decisive(struck: _StruckStep) -> bool:
+    return bool(struck.decisive)
+
+
 def _plainness(case: OverlapCase) -> tuple[int, ...]:
     """A key by which the failure comes first that is easiest to understand."""
     return len(case.lanes), len(case.labels), bool(case.loss), not case.moment
@@ -449,7 +460,7 @@ def _without_wrong_guesses(results: Results) -> Results:
     return corrected
 
 
-def _guesses(results: Results) -> Iterator[Omission]:
+def _guesses(results: Results, plan: CampaignPlan) -> Iterator[Omission]:
     """Say what was taken for the node of each crash."""
     names: dict[str, set[str]] = {}
     for case, struck in results:
@@ -458,7 +469,7 @@ def _guesses(results: Results) -> Iterator[Omission]:
             known = names.setdefault(case.then[0].action, set())
             known.update(f"`{name.rpartition('.')[2]}`" for name in struck.node.classes)
     for crash, classes in names.items():
-        nameless = "all code that a step calls" if has_relayed() else "the session itself"
+        nameless = "all code that a step calls" if plan.has_round_trips else "the session itself"
         for node in sorted(classes) or [nameless]:
             yield OmissionKind.INFERRED_NODE.of(f"{node} in {crash}")
 

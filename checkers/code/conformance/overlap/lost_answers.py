@@ -231,8 +231,12 @@ class LostAnswerTester(CaseRunner):
         """Try each commit in a sample of `most` steps out of some states."""
         states = sampled(spec, seed)
         cases = OverlapSampler(states, seed).lone_steps(most, LOST_ANSWER)
-        results = self._each(self._struck, cases, workers, Deadline(seconds))
-        total = LostAnswers(is_late=len(results) < len(cases))
+
+        def is_last(found: LostAnswers) -> bool:
+            return self.plan.fail_fast and bool(found.failed)
+
+        results = self._each(self._struck, cases, workers, Deadline(seconds), is_last)
+        total = LostAnswers(is_late=len(results) < len(cases) and not is_last(results[-1]))
         for case, found in zip(cases, results, strict=False):
             total.count += found.count
             total.omissions += found.omissions

@@ -44,7 +44,6 @@ from quorate.harness.event_loop.scheduler import (
 from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
-from quorate.harness.outside import has_relayed
 from quorate.harness.servers.protocols import DATABASE_LIBRARIES
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
@@ -64,6 +63,7 @@ from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
 from ...judge import Judge, Judgement
+from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_meta
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
@@ -116,6 +116,7 @@ class CaseRunner(ABC):
     adapter: AnyAdapter
     flaws: tuple[str, ...]
     cases: list[OverlapCase] = field(default_factory=list)
+    plan: CampaignPlan = field(default=IN_MEMORY, kw_only=True)
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
@@ -230,7 +231,7 @@ class CaseRunner(ABC):
         def share(first: int) -> list[R]:
             self._deadline = deadline
             with intercepting():
-                if self._threaded and has_relayed():
+                if self._threaded and self.plan.is_rationed:
                     wrap_all_locks_once()  # The campaign has done it, for all its forks.
                 elif self._threaded:
                     wrap_all_locks()

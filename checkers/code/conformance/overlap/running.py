@@ -17,7 +17,6 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.history import History, Observation
-from quorate.harness.outside import has_relayed
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -44,7 +43,7 @@ from .states import RunStates, SampledStates, sampled, spread, steered_actions
 T = TypeVar("T")
 
 _FEW = 20  # random runs on a real server, beyond as many as were aimed
-_BEGINNING = 10  # steps of a run in which cases begin, on a real server: each trial repeats them
+_BEGINNING = 10  # steps of a run in which cases begin, if rationed: each trial repeats them
 
 
 @dataclass(frozen=True)
@@ -89,7 +88,7 @@ class OverlapTester(CaseRunner):
         states = sampled(spec, options["seed"])
         sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
         search = _OverlapSearch(Deadline(seconds), options)
-        if has_relayed():
+        if self.plan.has_round_trips:
             failed = self._at_round_trips(search, sampler, schedules * 7 // 8, seconds)
             schedules = min(schedules, 2 * len(search.ran) + _FEW)
         else:
@@ -126,7 +125,7 @@ class OverlapTester(CaseRunner):
         self, runs: Sequence[SpecRun], seed: int, workers: int, deadline: Deadline
     ) -> RunStates:
         """Take the code along runs, and sample their states by the awaits of the next step."""
-        if has_relayed():
+        if self.plan.is_rationed:
             runs = [run.until(_BEGINNING) for run in runs]
         awaits = self._each(self._awaits, runs, workers, deadline)
         return RunStates(self.instance, runs, awaits, seed, Assumptions.of(self.adapter))
@@ -185,7 +184,9 @@ class OverlapTester(CaseRunner):
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
         aimed = spread(meetings, Random(search.options["seed"]))[:most]
-        return self._failures(search, aimed, self._all(search, self._judged, aimed))
+        is_last = _is_race if self.plan.fail_fast else lambda _: False
+        results = self._all(search, self._judged, aimed, is_last=is_last)
+        return self._failures(search, aimed, results)
 
     def _at_round_trips(
         self, search: _OverlapSearch, sampler: OverlapSampler, most: int, seconds: float

@@ -1,0 +1,52 @@
+"""The plan of a campaign follows from the resources that its runs have used."""
+
+from quorate.checkers.code.conformance.campaign_plan import CampaignPlan, Work
+from quorate.checkers.code.stages import CampaignCounts
+from quorate.harness import outside
+from quorate.harness.event_loop.resources import PointKind, RunProfile
+from quorate.harness.event_loop.servers.connections import ServerConnections
+
+
+def amounts(plan):
+    return [(part.work, part.amount) for part in plan.later_parts()]
+
+
+def test_code_in_memory_gets_the_full_amounts():
+    assert amounts(CampaignPlan()) == [
+        (Work.CRASHES, 900),
+        (Work.OVERLAPS, 750),
+        (Work.LARGER, 0),
+        (Work.CRASHES, 300),
+        (Work.OVERLAPS, 250),
+        (Work.GUARDS, 15_000),
+    ]
+
+
+def test_a_server_has_less_work_and_lost_answers():
+    assert amounts(CampaignPlan(ServerConnections.profile, can_grow=False)) == [
+        (Work.CRASHES, 200),
+        (Work.OVERLAPS, 500),
+        (Work.LOST_ANSWERS, 60),
+        (Work.GUARDS, 1500),
+    ]
+
+
+def test_a_count_that_is_given_is_not_rationed():
+    counts = CampaignCounts(crashes=40, schedules=0, guard_steps=7)
+    assert amounts(CampaignPlan(ServerConnections.profile, counts=counts)) == [
+        (Work.CRASHES, 40),
+        (Work.LOST_ANSWERS, 40),
+        (Work.LARGER, 0),
+        (Work.CRASHES, 10),
+        (Work.LOST_ANSWERS, 10),
+        (Work.GUARDS, 7),
+    ]
+
+
+def test_the_profiles_of_several_resources_add_up():
+    with outside.recording():
+        assert RunProfile.noted() == RunProfile()
+        RunProfile(3, frozenset({PointKind.ANSWER})).note()
+        RunProfile(1, frozenset({PointKind.SYNC})).note()
+        assert RunProfile.noted() == RunProfile(3, frozenset({PointKind.ANSWER, PointKind.SYNC}))
+    assert RunProfile.noted() == RunProfile()
