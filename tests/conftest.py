@@ -186,7 +186,7 @@ def pytest_pycollect_makeitem(obj):
     items = yield
     if not isinstance(items, list):
         return items
-    return cases_to_run(obj, {item.name.partition("[")[2][:-1]: item for item in items})
+    return cases_to_run(obj, [(item.name.partition("[")[2][:-1], item) for item in items])
 
 
 def pytest_collection_finish() -> None:
@@ -209,7 +209,10 @@ def pytest_configure(config):
         config.pluginmanager.register(Affected(*map(config.getoption, ("--changed", "--seconds"))))
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
+    # Before pytest is configured, it loads the `conftest.py` of each folder that it is given.
+    given = pluginmanager.get_plugin("pytestconfig").invocation_params.args
+    set_depth(deep="--deep" in (*given, *os.environ.get("PYTEST_ADDOPTS", "").split()))
     parser.addoption("--deep", action="store_true", help="all seeds, cases and sizes of each test")
     parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
     parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")

@@ -4,7 +4,7 @@ A test says what it takes at either depth, and never asks which one it is: `test
 """
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -53,16 +53,20 @@ def shallow_cases(*names: str) -> Callable[[T], T]:
     return note
 
 
-def cases_to_run(test: object, cases: dict[str, T]) -> list[T]:
-    """Choose among the cases of a test, given by their ids. Called by `conftest.py`."""
+def cases_to_run(test: object, cases: Collection[tuple[str, T]]) -> list[T]:
+    """Choose among the cases of a test, each with its id. Called by `conftest.py`.
+
+    Two cases may have one id, since pytest joins those of several `parametrize` with a dash.
+    """
     names = getattr(test, _NAMES, None)
     if names is None:
-        return list(cases.values())
+        return [case for _, case in cases]
+    ids = [case_id for case_id, _ in cases]
     chosen = set()
     for name in names:
         pattern = ".*".join(map(re.escape, name.split("*")))
-        found = {case_id for case_id in cases if re.fullmatch(pattern, case_id)}
+        found = {case_id for case_id in ids if re.fullmatch(pattern, case_id)}
         if not found:
-            raise ValueError(f"no case has the id {name!r}: {', '.join(cases)}")
+            raise ValueError(f"no case has the id {name!r}: {', '.join(ids)}")
         chosen |= found
-    return [case for case_id, case in cases.items() if _deep or case_id in chosen]
+    return [case for case_id, case in cases if _deep or case_id in chosen]

@@ -1,6 +1,8 @@
 """A shallow run leaves out cases, never a test function, and what it runs can fail."""
 
 import ast
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -111,7 +113,7 @@ def test_each_depth_takes_its_cases(deep, taken, monkeypatch):
 @pytest.mark.parametrize(("deep", "taken"), [(False, [1, 3]), (True, [1, 2, 3])])
 def test_named_cases_are_the_shallow_ones_and_a_stale_name_is_refused(deep, taken, monkeypatch):
     monkeypatch.setattr(depth, "_deep", deep)
-    cases = {"raft-2": 1, "raft-3": 2, "paxos-2": 3}
+    cases = {"raft-2": 1, "raft-3": 2, "paxos-2": 3}.items()
     assert cases_to_run(shallow_cases("*-2")(lambda: None), cases) == taken
     assert cases_to_run(lambda: None, cases) == [1, 2, 3]
     with pytest.raises(ValueError, match="no case has the id 'raft'"):
@@ -124,3 +126,29 @@ def test_named_cases_are_the_shallow_ones_and_a_stale_name_is_refused(deep, take
 @pytest.mark.parametrize("case", ["shallow", "further"])
 def test_the_collection_leaves_further_cases_to_a_deep_run(case, pytestconfig):
     assert case == "shallow" or pytestconfig.getoption("--deep")
+
+
+TWINS = """
+import pytest
+from conftest import EARLY
+@pytest.mark.parametrize("second", ["b-c", "c"])
+@pytest.mark.parametrize("first", ["a", "a-b"])
+def test_it(first, second): pass
+def test_depth(): assert EARLY == "deep"
+"""
+
+
+def test_no_case_is_lost_to_an_equal_id_or_an_early_import(tmp_path, monkeypatch):
+    """pytest loads the `conftest.py` of a folder that it is given before it is configured."""
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
+    hooks = "pytest_addoption, pytest_configure, pytest_pycollect_makeitem"
+    (tmp_path / "pytest.ini").touch()
+    (tmp_path / "conftest.py").write_text(f"from quorate.tests.conftest import {hooks}")
+    (tmp_path / "inner").mkdir()
+    early = "from quorate.tests.depth import by_depth\nEARLY = by_depth('shallow', 'deep')"
+    (tmp_path / "inner/conftest.py").write_text(early)
+    (tmp_path / "inner/test_a.py").write_text(TWINS)
+    command = [sys.executable, "-m", "pytest", "-q", "--deep", "inner"]
+    ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert ran.stdout.splitlines()[-1].startswith("5 passed in "), ran.stdout
