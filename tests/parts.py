@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 
 from quorate.tests.tiers import durations, timing
 from quorate.tests.tiers.durations import ROOT
-from quorate.tests.tiers.jobs import pytest_job, run_jobs, workers
+from quorate.tests.tiers.jobs import pytest_job, run_jobs, with_added, workers
 
 # Folders below `tests`. Those of one part share their translations of built-in instances.
 PARTS = (
@@ -101,8 +101,8 @@ def main(arguments):
     parser.add_argument("--record", action="store_true", help="renew the recorded durations")
     parser.add_argument("--journal", type=Path, help="keep the time of every case in this file")
     given, options = parser.parse_known_args(arguments)
-    if given.record and options:
-        parser.error(f"--record is for whole files, and takes no options of pytest: {options[0]}")
+    if given.record and (every := with_added(options)):
+        parser.error(f"--record is for whole files, and takes no options of pytest: {every[0]}")
     files = durations.files_of_tests(ROOT)
     seconds = durations.estimates(files, durations.read(durations.SHALLOW))
     if given.interpreter:  # CI runs these beside all others, so a cut would gain nothing.

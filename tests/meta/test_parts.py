@@ -1,5 +1,6 @@
 """Each tier holds its tests once, divides them by their durations, and says what has not run."""
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -7,7 +8,9 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import known_misses, project_named
+from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.tests.harness.servers import fixtures
 from quorate.tests.parts import INTERPRETER, PARTS, files_by_part, jobs_for, selection
 from quorate.tests.tiers import deep, durations, needs, quick, timing
 from quorate.tests.tiers.durations import ROOT
@@ -15,12 +18,14 @@ from quorate.tests.tiers.jobs import Job, pytest_job, run_jobs
 
 FILES = durations.files_of_tests(ROOT)
 SECONDS = durations.estimates(FILES, durations.read(durations.SHALLOW))
+PASSING = "def test_it(): pass\n"
 
 
 @pytest.fixture
 def suite(tmp_path, monkeypatch):
     """Writes files of tests below `tmp_path`, and gives each the same estimate."""
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
 
     def write(texts):
         for name, text in texts.items():
@@ -65,9 +70,8 @@ def test_only_a_part_that_would_hold_up_the_others_is_cut():
 
 
 def test_the_totals_and_the_status_are_of_all_parts(suite, tmp_path, capsys):
-    passing = "def test_it(): pass\n"
     failing = "def test_it(): assert 0\n"
-    seconds = suite({"test_a.py": passing, "inner/test_b.py": passing, "inner/test_c.py": failing})
+    seconds = suite({"test_a.py": PASSING, "inner/test_b.py": PASSING, "inner/test_c.py": failing})
     journal = tmp_path / "journal"
     assert run_jobs(tmp_path, jobs_for(("inner", "."), seconds, [], 1), journal) == 1
     *_, part, failure, totals = capsys.readouterr().out.splitlines()
@@ -110,6 +114,57 @@ def test_files_have_not_passed_if_their_process_fails_afterwards(suite, tmp_path
     assert not timing.read(tmp_path / "journal")["tests/test_a.py"].has_passed
 
 
+@pytest.mark.parametrize("ending", ["os._exit(0)", "pytest.exit('enough', returncode=0)"])
+def test_a_process_that_ends_early_has_failed_whatever_its_status(suite, tmp_path, capsys, ending):
+    leaving = f"import os, pytest\ndef test_first(): {ending}\ndef test_second(): assert 0"
+    seconds = suite({"test_a.py": PASSING, "test_b.py": leaving, "test_c.py": PASSING})
+    assert run_jobs(tmp_path, [pytest_job(seconds, [])], tmp_path / "journal") == 1
+    *_, first, second, totals = capsys.readouterr().out.splitlines()
+    assert [first, second] == ["UNFINISHED tests/test_b.py", "UNFINISHED tests/test_c.py"]
+    assert "2 unfinished files in " in totals
+    assert timing.read(tmp_path / "journal").keys() == {"tests/test_a.py"}
+
+
+def test_a_failed_case_does_not_explain_a_later_crash(suite, tmp_path):
+    crashing = f"import atexit, os\natexit.register(os._exit, 9)\n{PASSING}"
+    job = pytest_job(suite({"test_a.py": crashing, "test_b.py": "def test_it(): assert 0"}), [])
+    assert run_jobs(tmp_path, [job], tmp_path / "journal") == 1
+    assert not timing.read(tmp_path / "journal")["tests/test_a.py"].has_passed
+
+
+def test_a_choice_of_cases_fails_only_if_no_part_has_any(suite, tmp_path, capsys):
+    seconds = suite({"test_a.py": PASSING, "test_b.py": PASSING, "inner/test_c.py": PASSING})
+    jobs = jobs_for(("inner", "."), seconds, ["-v", "-k", "test_a"], 1)
+    assert run_jobs(tmp_path, jobs, tmp_path / "journal") == 0
+    assert "===== 2 deselected, 1 passed in " in capsys.readouterr().out
+    assert run_jobs(tmp_path, jobs[:1], tmp_path / "other") == 1
+
+
+def test_a_skipped_file_counts_alone_as_it_does_beside_others(suite, tmp_path):
+    job = pytest_job(suite({"test_a.py": "import pytest\npytest.importorskip('no_such')"}), [])
+    assert run_jobs(tmp_path, [job], tmp_path / "journal") == 0
+    assert timing.read(tmp_path / "journal")["tests/test_a.py"].skipped == 1
+
+
+def test_the_files_are_those_that_pytest_collects(suite):
+    seconds = suite({"a_test.py": PASSING, "test_b_test.py": PASSING, "helper.py": PASSING})
+    assert list(seconds) == ["tests/a_test.py", "tests/test_b_test.py"]
+
+
+def test_a_torn_line_spoils_no_other(tmp_path):
+    journal = tmp_path / "journal"
+    journal.write_text('{"name": "torn", "seconds": 1.0, "has_pa')
+    assert not timing.read(journal)
+    timing.append(journal, timing.Entry("next", has_passed=False))
+    assert timing.read(journal) == {"next": timing.Entry("next", has_passed=False)}
+
+
+def test_an_interrupted_program_has_neither_passed_nor_failed(tmp_path):
+    job = Job("a", ("sh", "-c", "kill -INT $$"), ("a",), 1)
+    assert run_jobs(tmp_path, [job], tmp_path / "journal") == 1
+    assert not timing.read(tmp_path / "journal")
+
+
 def test_a_record_keeps_what_did_not_pass_and_drops_what_is_gone(tmp_path):
     record = tmp_path / "durations.txt"
     record.write_text("1.0 gone\n2.0 failed\n3.0 passed\n")
@@ -135,6 +190,13 @@ def test_the_quick_tier_takes_from_every_folder_and_says_what_it_left_out():
         "    1 of   3 in tests/a",
         "    1 of   2 in tests/b",
     ]
+
+
+def test_the_quick_tier_says_that_options_may_leave_out_more(monkeypatch, capsys):
+    monkeypatch.setenv("PYTEST_ADDOPTS", "--lf")
+    monkeypatch.setattr(quick, "run_jobs", lambda *_: 0)
+    assert quick.main(["-k", "raft"]) == 0
+    assert capsys.readouterr().out.endswith("may have left out more: --lf -k raft\n")
 
 
 def test_the_deep_shards_hold_every_file_project_and_mistake_once():
@@ -202,8 +264,79 @@ def test_a_shard_passes_alone_and_a_restart_forgets_it(sitting):
 def test_a_sitting_that_runs_out_of_time_is_no_pass(sitting, tmp_path):
     assert sitting("--minutes=0")[:2] == (3, [])
     job = Job("late", ("false",), ("late",), 1)
-    assert run_jobs(tmp_path, [job], tmp_path / "journal", Deadline(0)) == 0
+    assert run_jobs(tmp_path, [job], tmp_path / "journal", Deadline(0)) == 3
     assert not timing.read(tmp_path / "journal")
+
+
+def test_a_list_of_some_units_does_not_speak_of_the_whole_suite(sitting):
+    sitting("--only", "a")
+    assert sitting("--list", "--only", "a")[2].startswith("1 of 1 chosen units have passed")
+
+
+def test_a_pass_at_the_second_attempt_is_named_unless_the_code_has_changed(
+    sitting, tmp_path, monkeypatch
+):
+    for commit, is_named in ("abc", True), ("def", False):
+        monkeypatch.setattr(deep, "_commit", lambda: "abc")
+        (tmp_path / "broken").touch()
+        sitting()
+        (tmp_path / "broken").unlink()
+        monkeypatch.setattr(deep, "_commit", lambda commit=commit: commit)
+        output = sitting()[2]
+        assert ("Failed, and then passed at the same commit: b\n" in output) == is_named
+        assert ("passed whole. " in output) != is_named
+
+
+def test_a_unit_that_has_changed_since_its_pass_is_named(sitting, tmp_path, monkeypatch):
+    for name in [name for name in os.environ if name.startswith("GIT_")]:
+        monkeypatch.delenv(name)
+    (tmp_path / "a").write_text("old")
+    settings = ["-c", "user.name=test", "-c", "user.email=test@localhost"]
+    for command in ["init"], ["add", "a"], ["commit", "--no-gpg-sign", "-m", "Begin"]:
+        subprocess.run(["git", *settings, *command], cwd=tmp_path, check=True, capture_output=True)
+    assert "Changed" not in sitting("--only", "a")[2]
+    (tmp_path / "a").write_text("new")
+    status, ran, output = sitting()
+    assert (status, ran) == (0, ["b"])
+    assert "\nChanged since it passed: a\n" in output
+    assert "passed whole. " not in output
+
+
+@pytest.fixture
+def deep_files(sitting, suite, monkeypatch):
+    """Adds files of tests to the suite of `sitting`."""
+
+    def add(texts):
+        options = "def pytest_addoption(parser): parser.addoption('--deep', action='store_true')"
+        seconds = suite(texts | {"conftest.py": options})
+        monkeypatch.setattr(deep, "seconds_of_files", lambda: seconds)
+
+    return add
+
+
+def test_options_in_the_environment_take_no_case_from_a_round(sitting, deep_files, monkeypatch):
+    deep_files({"test_a.py": f"{PASSING}def test_broken(): assert 0"})
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-k test_it")
+    status, _, output = sitting()
+    assert status == 1
+    assert "\nFailed: tests/test_a.py\n" in output
+
+
+def test_a_round_names_what_it_has_skipped(sitting, deep_files):
+    some = f"import pytest\n{PASSING}def test_other(): pytest.skip()"
+    deep_files({"test_a.py": some, "test_b.py": "import pytest\npytest.importorskip('no_such')"})
+    status, _, output = sitting()
+    assert status == 0
+    assert "\nSkipped, 1 of 2 cases: tests/test_a.py\n" in output
+    assert "\nSkipped, all cases: tests/test_b.py\n" in output
+    assert "passed whole. " not in output
+
+
+def test_a_run_with_options_is_no_pass_if_nothing_runs(sitting, deep_files):
+    deep_files({"test_a.py": PASSING})
+    assert sitting("--minutes=0", "-x")[0] == 3
+    with pytest.raises(SystemExit, match="2"):
+        sitting("--only=a", "-x")
 
 
 @pytest.mark.parametrize("wrong", ["--shard=3/2", "--shard=0/2", "--shard=1", "--only=nowhere"])
@@ -229,3 +362,17 @@ def test_a_needed_program_cannot_be_skipped(suite, tmp_path, monkeypatch):
     command.append("--continue-on-collection-errors")
     ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert "1 failed, 1 skipped, 2 errors in" in ran.stdout
+
+
+@pytest.mark.parametrize("server", [fixtures.claimed_throwaway, fixtures.throwaway.redis_server])
+@pytest.mark.parametrize("program", [None, "/bin/server"])
+def test_only_a_server_that_is_not_installed_is_a_reason_to_skip(server, program, monkeypatch):
+    def refuse(*_, **__):
+        raise UsageError("it has not started")
+
+    monkeypatch.setattr(fixtures, "kept", refuse)
+    monkeypatch.setattr(fixtures.throwaway, "postgres_programs", lambda: program)
+    monkeypatch.setattr("shutil.which", lambda _: program)
+    with pytest.raises((UsageError, pytest.skip.Exception)) as raised:
+        fixtures._started.__wrapped__(server)
+    assert raised.type is (UsageError if program else pytest.skip.Exception)

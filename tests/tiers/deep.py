@@ -8,6 +8,7 @@ journal in `out/deep`, and the next one runs only what has not passed.
 # ruff: noqa: T201 - it is a program
 
 import argparse
+import os
 import re
 import shutil
 import subprocess
@@ -21,7 +22,7 @@ from quorate.support.limits import Deadline
 from quorate.tests.parts import PARTS, files_by_part
 from quorate.tests.tiers import durations, timing
 from quorate.tests.tiers.durations import ROOT
-from quorate.tests.tiers.jobs import Job, pytest_job, run_jobs
+from quorate.tests.tiers.jobs import ADDED_OPTIONS, OUT_OF_TIME, Job, pytest_job, run_jobs
 
 JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
@@ -43,7 +44,7 @@ def seconds_of_files():
 
 def jobs_of_tests(seconds, options=()):
     return [
-        pytest_job({file: seconds[file] for file in run}, ["--deep", *options])
+        pytest_job({file: seconds[file] for file in run}, options, settings=["--deep"])
         for files in files_by_part(PARTS, seconds).values()
         for run in durations.cut(files, LONGEST_JOB)
     ]
@@ -100,31 +101,61 @@ class Round:
         return sorted(self.folder.glob("*.jsonl"))
 
     def entries(self):
-        found = {}
-        for journal in self._journals():
-            found |= timing.read(journal)
-        return found
+        return {entry.name: entry for entry, _ in self.history()}
+
+    def history(self):
+        """Each entry with its commit, oldest first."""
+        return [
+            (entry, journal.stem.partition("-")[2])
+            for journal in self._journals()
+            for entry in timing.read(journal).values()
+        ]
 
     def passed(self):
         """The commit at which each unit has passed."""
-        commits = {}
-        for journal in self._journals():
-            commits |= dict.fromkeys(timing.read(journal), journal.stem.partition("-")[2])
-        return {name: commits[name] for name, entry in self.entries().items() if entry.has_passed}
+        last = {entry.name: (entry, commit) for entry, commit in self.history()}
+        return {name: commit for name, (entry, commit) in last.items() if entry.has_passed}
 
     def forget(self):
         if self.folder.exists():
             shutil.rmtree(self.folder)
 
 
-def standing(seconds, current):
+def reservations(units, current):
+    """A line for each pass that says less than it seems to."""
+    entries = current.entries()
+    passed = {unit: commit for unit, commit in current.passed().items() if unit in units}
+    lines = [_skips(entries[unit]) for unit in passed if entries[unit].skipped]
+    known = {unit: commit for unit, commit in passed.items() if re.fullmatch("[0-9a-f]+", commit)}
+    failures = {(entry.name, commit) for entry, commit in current.history() if not entry.has_passed}
+    changes = {commit: _changed_since(commit) for commit in set(known.values())}
+    for unit, commit in known.items():
+        if (unit, commit) in failures:
+            lines.append(f"Failed, and then passed at the same commit: {unit}")
+        if unit in changes[commit]:
+            lines.append(f"Changed since it passed: {unit}")
+    return sorted(lines)
+
+
+def _skips(entry):
+    count = f"{entry.skipped} of {len(entry.cases)}" if entry.skipped < len(entry.cases) else "all"
+    return f"Skipped, {count} cases: {entry.name}"
+
+
+def _changed_since(commit):
+    """The files that differ from a commit, and their folders. A mistake is no part of a project."""
+    files = _git("diff", "--name-only", "--relative", commit, "--").splitlines()
+    own = [Path(file) for file in files if "/mistakes/" not in file]
+    return {*files, *(folder.as_posix() for file in own for folder in file.parents)}
+
+
+def standing(seconds, current, what="units of the deep suite"):
     """Tell what has passed, what has failed, and what is still to run, by folder."""
     entries = {unit: entry for unit, entry in current.entries().items() if unit in seconds}
     passed = {unit: commit for unit, commit in current.passed().items() if unit in seconds}
-    lines = [f"{len(passed)} of {len(seconds)} units of the deep suite have passed in this round."]
+    lines = [f"{len(passed)} of {len(seconds)} {what} have passed in this round."]
     lines += [f"  {count} at {commit}" for commit, count in Counter(passed.values()).items()]
-    if skipped := sum(entries[unit].skipped for unit in passed):
-        lines.append(f"  cases that were skipped in them: {skipped}")
+    lines += reservations(seconds, current)
     lines += [f"Known to be missed: {unit}" for unit in passed if _is_known_miss(unit)]
     lines += [f"Failed: {unit}" for unit in entries if unit not in passed]
     left = defaultdict(list)
@@ -154,11 +185,13 @@ def _minutes(seconds):
 
 
 def _commit():
+    return _git("describe", "--always", "--dirty", "--exclude=*").strip() or "unknown"
+
+
+def _git(*arguments):
     if not shutil.which("git"):
-        return "unknown"
-    command = ["git", "describe", "--always", "--dirty", "--exclude=*"]
-    described = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    return described.stdout.strip() or "unknown"
+        return ""
+    return subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True).stdout
 
 
 def _shard(text):
@@ -202,13 +235,18 @@ def main(arguments):
     if given.restart:
         current.forget()
     if given.list:
-        print(standing({unit: own for unit, own in seconds.items() if unit in wanted}, current))
+        chosen = {unit: own for unit, own in seconds.items() if unit in wanted}
+        print(standing(chosen, current, "chosen units"))
         return 0
     if options:
         tests = jobs_of_tests({file: own for file, own in files.items() if file in wanted}, options)
+        if not tests:
+            parser.error(f"{options[0]} is for pytest, and no file of tests is chosen")
         with TemporaryDirectory() as folder:
             return run_jobs(ROOT, tests, Path(folder, "journal.jsonl"), deadline)
 
+    if os.environ.pop(ADDED_OPTIONS, None):
+        print(f"{ADDED_OPTIONS} is ignored, since a round takes every case.")
     left = wanted - current.passed().keys()
     print(f"Running {len(left)} of {len(wanted)} chosen units. --restart forgets earlier passes.")
     journal = current.new_journal(_commit())
@@ -220,9 +258,12 @@ def main(arguments):
         durations.renew(durations.DEEP, current.entries().values(), seconds)
     passed = current.passed().keys()
     if passed >= seconds.keys():
-        print("The deep suite has passed whole. The next run begins a new round.")
+        count = len(reservations(seconds, current))
+        but = f", but for what is listed above as skipped, changed or failed ({count})"
+        print(f"The deep suite has passed whole{but if count else ''}.", end=" ")
+        print("The next run begins a new round.")
         current.forget()
-    return status or (0 if passed >= wanted else 3)
+    return status or (0 if passed >= wanted else OUT_OF_TIME)
 
 
 if __name__ == "__main__":

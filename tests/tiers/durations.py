@@ -29,7 +29,8 @@ def renew(record, entries, names):
 
 def files_of_tests(root):
     """All files of tests, in the order in which pytest collects them."""
-    return [file.relative_to(root).as_posix() for file in sorted(root.glob("tests/**/test_*.py"))]
+    files = {*root.glob("tests/**/test_*.py"), *root.glob("tests/**/*_test.py")}
+    return [file.relative_to(root).as_posix() for file in sorted(files)]
 
 
 def estimates(files, recorded):

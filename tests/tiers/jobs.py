@@ -4,17 +4,23 @@
 
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from tempfile import TemporaryFile
+
+import pytest
 
 from quorate.support.limits import NO_DEADLINE
 from quorate.support.system import usable_cores
 from quorate.tests.tiers import timing
+
+ADDED_OPTIONS = "PYTEST_ADDOPTS"
+OUT_OF_TIME = 3
 
 
 @dataclass(frozen=True)
@@ -22,6 +28,7 @@ class Job:
     """A command, the units of work that it covers, and an estimate of its processor time.
 
     A pytest writes the journal's entries for its files. Those of other commands are written here.
+    `has_options` tells that the user's options of pytest may leave cases out.
     """
 
     title: str
@@ -29,6 +36,7 @@ class Job:
     units: tuple[str, ...]
     seconds: float
     is_pytest: bool = False
+    has_options: bool = False
 
 
 @dataclass(frozen=True)
@@ -37,27 +45,44 @@ class Outcome:
     status: int
     output: str
     seconds: float
+    unfinished: tuple[str, ...] = ()
+    is_empty: bool = False  # a pytest whose files were all skipped or deselected
+
+    @property
+    def has_failed(self):
+        """A test can end its process with any status, so 0 alone is no pass."""
+        return bool(self.unfinished) or not (self.status == 0 or self.is_empty)
 
 
 def workers():
     return usable_cores() + 1  # many tests wait for a server or a timer
 
 
-def pytest_job(seconds, options, selection=None):
-    """A pytest for the files in `seconds`. `selection` is a shorter way to name the same files."""
+def with_added(options):
+    """All options that a pytest would get from the user."""
+    return [*os.environ.get(ADDED_OPTIONS, "").split(), *options]
+
+
+def pytest_job(seconds, options, selection=None, *, settings=()):
+    """A pytest for the files in `seconds`. `selection` is a shorter way to name the same files.
+
+    `options` are the user's, and `settings` the tier's own.
+    """
     files = tuple(seconds)
     if selection or len(files) <= 2:
         title = " ".join(selection or files)
     else:
         title = f"{files[0]} ... {files[-1]} ({len(files)} files)"
-    command = (sys.executable, "-m", "pytest", "-q", *options, *(selection or files))
-    return Job(f"pytest {title}", command, files, sum(seconds.values()), is_pytest=True)
+    command = (sys.executable, "-m", "pytest", "-q", *settings, *options, *(selection or files))
+    total = sum(seconds.values())
+    has_options = bool(with_added(options))
+    return Job(f"pytest {title}", command, files, total, is_pytest=True, has_options=has_options)
 
 
 def run_jobs(root, jobs, journal, deadline=NO_DEADLINE):
     """Run the longest first, so that the cores finish together. Return the exit status.
 
-    No job starts after the deadline.
+    No job starts after the deadline, and then the status is `OUT_OF_TIME` unless one has failed.
     """
 
     def run_in_time(job):
@@ -76,7 +101,13 @@ def run_jobs(root, jobs, journal, deadline=NO_DEADLINE):
     finally:
         pool.shutdown(cancel_futures=True)
     _print_totals(outcomes, time.monotonic() - started)
-    return 1 if any(outcome.status for outcome in outcomes) else 0
+    if any(outcome.has_failed for outcome in outcomes):
+        return 1
+    if len(outcomes) < len(jobs):
+        print(f"Time ran out before {len(jobs) - len(outcomes)} of {len(jobs)} jobs had started.")
+        return OUT_OF_TIME
+    is_chosen_away = [outcome.is_empty and outcome.job.has_options for outcome in outcomes]
+    return 1 if outcomes and all(is_chosen_away) else 0
 
 
 def _run(root, job, journal):
@@ -89,32 +120,47 @@ def _run(root, job, journal):
         process.returncode = os.waitstatus_to_exitcode(ending)
         log.seek(0)
         outcome = Outcome(job, process.returncode, log.read(), usage.ru_utime + usage.ru_stime)
-    _complete(journal, outcome)
+    if job.is_pytest:
+        return _held_to_journal(journal, outcome)
+    if outcome.status != -signal.SIGINT:
+        _enter(journal, outcome)
     return outcome
 
 
-def _complete(journal, outcome):
-    """Write the entries that the job has not written, or that its exit status refutes."""
+def _held_to_journal(journal, outcome):
+    """Find the files that have not run to their end, and refute passes by a later failure."""
     job = outcome.job
-    if job.is_pytest:
-        entries = timing.read(journal)
-        seems_well = all(unit in entries and entries[unit].has_passed for unit in job.units)
-        if not (outcome.status and seems_well):
-            return
-    for unit in job.units:
-        timing.append(journal, timing.Entry(unit, outcome.seconds, has_passed=not outcome.status))
+    entries = timing.read(journal)
+    has_cases = any(entries[unit].cases for unit in job.units if unit in entries)
+    if outcome.status == pytest.ExitCode.NO_TESTS_COLLECTED and not has_cases:
+        outcome = replace(outcome, is_empty=True)
+    if missing := tuple(unit for unit in job.units if unit not in entries):
+        return outcome if job.has_options else replace(outcome, unfinished=missing)
+    has_failed_file = not all(entries[unit].has_passed for unit in job.units)
+    is_explained = has_failed_file and outcome.status == pytest.ExitCode.TESTS_FAILED
+    if outcome.has_failed and not is_explained:
+        _enter(journal, outcome)
+    return outcome
+
+
+def _enter(journal, outcome):
+    for unit in outcome.job.units:
+        timing.append(journal, timing.Entry(unit, outcome.seconds, not outcome.has_failed))
 
 
 def _print_totals(outcomes, elapsed):
     totals = Counter()
     for outcome in outcomes:
         if outcome.job.is_pytest:
-            for summary in re.findall(r"^(\d+ .*) in [\d.]+s", outcome.output, re.MULTILINE)[-1:]:
+            summaries = re.findall(r"^(?:=+ )?(\d+ .*) in [\d.]+s", outcome.output, re.MULTILINE)
+            for summary in summaries[-1:]:
                 totals.update({word: int(n) for n, word in re.findall(r"(\d+) (\w+)", summary)})
         else:
             totals["failed" if outcome.status else "passed"] += 1
-        if outcome.status:
+        totals.update("unfinished files" for _ in outcome.unfinished)
+        if outcome.has_failed:
             failures = re.findall(r"^(?:FAILED|ERROR) tests.*", outcome.output, re.MULTILINE)
+            failures += [f"UNFINISHED {file}" for file in outcome.unfinished]
             print(f"exit status {outcome.status}: {outcome.job.title}", *failures, sep="\n")
     counts = ", ".join(f"{count} {word}" for word, count in sorted(totals.items()))
     processor = sum(outcome.seconds for outcome in outcomes)

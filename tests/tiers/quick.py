@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from quorate.tests.tiers import durations
 from quorate.tests.tiers.durations import ROOT
-from quorate.tests.tiers.jobs import pytest_job, run_jobs, workers
+from quorate.tests.tiers.jobs import pytest_job, run_jobs, with_added, workers
 
 ALWAYS = "tests/meta/"
 BUDGET = 100  # recorded processor seconds, beside ALWAYS
@@ -48,6 +48,8 @@ def main(options):
     with TemporaryDirectory() as folder:
         status = run_jobs(ROOT, jobs, Path(folder, "journal.jsonl"))
     print(left_out(seconds, taken))
+    if every := with_added(options):
+        print("The options of pytest may have left out more:", *every)
     return status
 
 

@@ -38,7 +38,8 @@ def read(journal):
     if not journal.exists():
         return {}
     *lines, _ = journal.read_text(encoding="utf-8").split("\n")
-    entries = [Entry(**json.loads(line)) for line in lines]
+    starts = [line.rfind('{"name": ') for line in lines]  # after what another writer has left torn
+    entries = [Entry(**json.loads(line[start:])) for line, start in zip(lines, starts, strict=True)]
     return {entry.name: entry for entry in entries}
 
 

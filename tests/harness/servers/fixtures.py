@@ -3,6 +3,7 @@
 import functools
 import gc
 import inspect
+import shutil
 import signal
 
 import pytest
@@ -24,7 +25,15 @@ def _started(server, key=None):
     try:
         return kept(server, key=key)
     except UsageError as error:
+        if _is_installed(server):  # Then it is a fault that it has not started.
+            raise
         pytest.skip(str(error))
+
+
+def _is_installed(server):
+    if server is claimed_throwaway:
+        return throwaway.postgres_programs() is not None
+    return shutil.which("redis-server") is not None
 
 
 @pytest.fixture(scope="session")
