@@ -39,7 +39,9 @@ LANGUAGE = __package__.rpartition(".")[0]
 _SCALARS = int, str, bytes, float
 _PLAIN = {int, str, Text, type(None)}
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
-LOCKS = LOCK, REENTRANT = type(threading.Lock()), type(threading.RLock())
+LOCK = type(threading.Lock())
+REENTRANT = type(threading.RLock())
+LOCKS = LOCK, REENTRANT
 
 
 @lru_cache(maxsize=4096)

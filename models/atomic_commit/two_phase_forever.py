@@ -31,7 +31,8 @@ class TwoPhaseCommitForever(TwoPhaseCommitSystem):
         """All sites are done, and begin afresh. Messages of the old transaction are ignored."""
         require(self.coordinator_up and self.coordinator is CoordinatorState.FORGOTTEN)
         require(all(self.up[p] and self.has_decided(p) for p in self.participants))
-        self.coordinator, self.coordinator_log = CoordinatorState.IDLE, CoordinatorLog.NONE
+        self.coordinator = CoordinatorState.IDLE
+        self.coordinator_log = CoordinatorLog.NONE
         self.state, self.log = each(State.WORKING), each(Log.NONE)
         self.vote, self.decisions = each(None), each(empty())
         self.coordinator_decisions, self.network = empty(), empty()

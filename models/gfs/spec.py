@@ -330,7 +330,8 @@ class Gfs(BoundedNetwork[m.Message], CrashRestart[Node], Leases[Node]):
 
     def end_round(self) -> None:
         """Forget the round."""
-        self.stage, self.chosen = Stage.IDLE, None
+        self.stage = Stage.IDLE
+        self.chosen = None
         self.members.clear()
 
     # The chunkserver's rules

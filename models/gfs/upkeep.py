@@ -138,7 +138,8 @@ class Upkeep(Gfs, Incarnations[Node]):
     def delete(self, server: Node) -> None:
         """The file is gone. The server knows its version until it crashes."""
         self.step_down(server)
-        self.stored[server], self.intact[server] = False, False
+        self.stored[server] = False
+        self.intact[server] = False
         self.data[server].clear()
 
     # Servers without a file
@@ -190,7 +191,8 @@ class Upkeep(Gfs, Incarnations[Node]):
     def crash_master(self) -> None:
         """The master forgets all that this layer adds."""
         super().crash_master()
-        self.extensible, self.backed = 0, 0
+        self.extensible = 0
+        self.backed = 0
         for server in self.servers:
             self.heard[server] = 0
 

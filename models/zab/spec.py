@@ -289,7 +289,8 @@ class Zab(Connections[m.Message], CrashRestart):
         if best.zxid != m.last_zxid(self.memory[leader]):
             self.change_history(leader, m.Change(m.Zxid(0, 0), best.history))
         self.writes[leader].append(m.CurrentEpoch(self.accepted_epoch[leader]))
-        self.phase[leader], self.best[leader] = Phase.SYNCHRONIZATION, None
+        self.phase[leader] = Phase.SYNCHRONIZATION
+        self.best[leader] = None
         self.promised[leader].clear()
 
     def propose_leader(self, leader: Node) -> None:

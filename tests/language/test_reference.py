@@ -36,7 +36,8 @@ class Generated(Spec):
 def mistranslated(right: str, wrong: str) -> ReferenceSemantics:
     """The reference of a compiler that has read `wrong` where the class says `right`."""
     assert right in SOURCE
-    own, other = instance_of(SOURCE).reference(), instance_of(SOURCE.replace(right, wrong))
+    own = instance_of(SOURCE).reference()
+    other = instance_of(SOURCE.replace(right, wrong))
     return ReferenceSemantics(IREvaluator(other.ir, other.universe), lambda: own.machine)
 
 

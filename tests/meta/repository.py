@@ -129,7 +129,9 @@ PARALLEL_ASSIGNMENTS = (
     "models/",
     "invariants/",
     # Samples of what users write.
-    "tests/language/",
+    "tests/language/process/coroutines.py",
+    "tests/language/process/everyday.py",
+    "tests/language/process/test_states.py",
     "tests/api/judging/own-raft/",
     "tests/api/running/services/",
     "tests/checkers/code/conformance/ledger/",

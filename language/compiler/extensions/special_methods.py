@@ -99,7 +99,8 @@ def comparison(
         return None
     cls = symbols.class_of(body, left.type)
     if getattr(cls, own) is getattr(object, own):
-        own, left, right = reflected, right, left
+        own = reflected
+        left, right = right, left
     if made := call(body, left, own, node, right):
         return body.coerce(made, BOOL, node)
     code = getattr(getattr(cls, own), "__code__", None)  # `total_ordering` has `_gt_from_lt`.

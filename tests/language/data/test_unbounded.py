@@ -39,7 +39,8 @@ class Generated(Spec):
 
 
 def source(state: str, body: str, parameters: str = "", claim: str = "True") -> str:
-    state, body = indent(state, " " * 4), indent(body, " " * 8)
+    state = indent(state, " " * 4)
+    body = indent(body, " " * 8)
     return SOURCE.format(state=state, body=body, parameters=parameters, claim=claim)
 
 

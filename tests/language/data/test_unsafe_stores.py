@@ -245,7 +245,8 @@ LOOPS = "for n in sorted(self.nodes): ", "for x in self.c: ", "for x in list(sel
 
 
 def random_step(seed):
-    chance, lines = random.Random(seed), []
+    chance = random.Random(seed)
+    lines = []
     for _ in range(chance.randint(1, 3)):
         first, second = chance.sample(PLACES, 2)
         head = chance.choice(["", "", "", "", "", "if n == m: ", *LOOPS])

@@ -127,13 +127,15 @@ def assert_kind_agrees(made: Instance) -> None:
     except OutOfCapacity as short:
         made.grow(short)
         return assert_kind_agrees(made)
-    (start,), steps = made.reference().initial_states(), CompiledActions(made.ir, made.universe)
+    (start,) = made.reference().initial_states()
+    steps = CompiledActions(made.ir, made.universe)
     for step in made.reference().successors(start):
         if not isinstance(step.target, Trap):
             given = tuple(value for _, value in step.label.parameters)
             taken = steps.taken(tuple(map(shared, start)), step.label.action, given)
             assert step.target in [steps.plain(one.target) for one in taken]
-    codec, kind = ValueCodec(made.universe), made.ir.variable("v").type
+    codec = ValueCodec(made.universe)
+    kind = made.ir.variable("v").type
     for _, value in filter(None, first_steps(made.reference())):
         again = codec.decode(codec.encode(value, kind), kind, "v")
         assert (again, show(again)) == (value, show(value))

@@ -198,7 +198,8 @@ def test_inference_finds_the_type_that_a_spec_was_generated_from(seed: int) -> N
 
 def require_agreement(made: Any) -> None:
     assert not verify(made.ir)
-    ours, theirs = made.evaluator(), made.reference()
+    ours = made.evaluator()
+    theirs = made.reference()
     assert ours.initial_states() == theirs.initial_states()
     for state in reachable(made, 2):
         assert comparable(list(ours.successors(state))) == comparable(

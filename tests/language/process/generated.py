@@ -28,7 +28,9 @@ class Generated(Spec):
 
 class _Writer:
     def __init__(self, seed):
-        self.random, self.helpers, self.loops = random.Random(seed), [], 0
+        self.random = random.Random(seed)
+        self.helpers = []
+        self.loops = 0
 
     def pick(self, *options):
         found = self.random.choice(options)

@@ -12,8 +12,10 @@ from quorate.tests.language.process import everyday
 def steps(spec, shared):
     """The labelled steps, between states that are numbered in the order they are found."""
     instance = instantiate(spec)
-    semantics, names = instance.evaluator(), [one.name for one in instance.ir.variables]
-    states, found = list(semantics.initial_states()), []
+    semantics = instance.evaluator()
+    names = [one.name for one in instance.ir.variables]
+    states = list(semantics.initial_states())
+    found = []
     for state in states:
         assert all(semantics.holds(one.name, state) for one in instance.ir.properties)
         for step in sorted(semantics.successors(state), key=lambda one: str(one.label)):

@@ -61,11 +61,13 @@ def number(draw: random.Random, depth: int) -> Expr:
         case 0:
             return natural(Op.NEG, number(draw, depth - 1))
         case 1:
-            then, orelse = number(draw, depth - 1), number(draw, depth - 1)
+            then = number(draw, depth - 1)
+            orelse = number(draw, depth - 1)
             return natural(Op.IF, truth(draw, depth - 1), then, orelse)
         case 2:
             return natural(Op.SIZE, numbers(draw, depth - 1))
-    left, right = number(draw, depth - 1), number(draw, depth - 1)
+    left = number(draw, depth - 1)
+    right = number(draw, depth - 1)
     try:
         return natural(draw.choice(BINARY), left, right)
     except IllTypedError:  # it may become too large for any engine
@@ -77,7 +79,8 @@ def numbers(draw: random.Random, depth: int) -> Expr:
     if depth <= 0 or draw.random() < 0.3:
         items = tuple(number(draw, max(depth - 1, 0)) for _ in range(2))
         return Apply(WHOLE, Op.SET, items)
-    first, second = numbers(draw, depth - 1), numbers(draw, depth - 1)
+    first = numbers(draw, depth - 1)
+    second = numbers(draw, depth - 1)
     return Apply(WHOLE, draw.choice(SETS), (first, second))
 
 
@@ -85,7 +88,8 @@ def truth(draw: random.Random, depth: int) -> Expr:
     """A comparison."""
     if draw.random() < 0.3:
         return Apply(BOOL, Op.CONTAINS, (numbers(draw, depth), number(draw, depth)))
-    left, right = number(draw, depth), number(draw, depth)
+    left = number(draw, depth)
+    right = number(draw, depth)
     made = natural(draw.choice((Op.LT, Op.LE, Op.EQ)), left, right)
     return natural(Op.NOT, made) if draw.random() < 0.3 else made
 

@@ -120,7 +120,9 @@ class ShortestRunFinder:
             if (found := next(fitting, None)) is None:  # A trusted symmetry may not hold.
                 return False
             name, after = found
-            states, actions = self._runs[wanted] = (*states, after), (*actions, name)
+            states = (*states, after)
+            actions = (*actions, name)
+            self._runs[wanted] = states, actions
         return True
 
     def _steps(self, state: Words) -> Iterable[tuple[str, Words]]:
