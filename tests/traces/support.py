@@ -56,6 +56,7 @@ from quorate.language.values.core import FrozenBag, FrozenMap, Value
 from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
 from quorate.traces import Trace, TraceMeta
+from quorate.traces.display.render import plain_text, trace_lines
 
 # -- a vote: nodes prepare, a coordinator commits when all votes are in, or aborts ---------------
 
@@ -383,3 +384,7 @@ def values(kind: Type, universe: Universe) -> st.SearchStrategy[Value]:
         case BagType(element, copies):
             counts = st.integers(1, copies)
             return st.dictionaries(values(element, universe), counts, max_size=3).map(FrozenBag)
+
+
+def render_text(trace: Trace, **options: Any) -> str:
+    return plain_text(trace_lines(trace, **options))

@@ -12,11 +12,11 @@ from quorate.harness.adapter import Control
 from quorate.harness.replay import replay
 from quorate.language import instantiate
 from quorate.tests.traces.courier import Code, Courier, Unforked, lasso
+from quorate.tests.traces.support import render_text
 from quorate.traces.claims.continuation import escape_path
 from quorate.traces.claims.lassos import judge_lasso
 from quorate.traces.display.code import as_code
 from quorate.traces.display.mermaid import mermaid
-from quorate.traces.display.render import render_text
 from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.shiviz import shiviz

@@ -16,11 +16,11 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import NodeSort
 from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
-from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
+from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, render_text, run
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.display.events import DiagramEvent, events, events_of, infer_event, lanes
 from quorate.traces.display.mermaid import escape, mermaid
-from quorate.traces.display.render import console_for, render, render_text
+from quorate.traces.display.render import console_for, render
 from quorate.traces.formatting import GenericRecord
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.itf.document import parse_document

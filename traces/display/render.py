@@ -93,19 +93,13 @@ def print_lines(lines: Iterable[Text], console: Console) -> None:
         console.print(line if unicode else _ascii(line), soft_wrap=True)
 
 
-def render_text(
-    trace: Trace, *, participants: Participants | None = None, full: bool = False
-) -> str:
-    """The trace as plain text."""
-    return _text(trace_lines(trace, participants=participants, full=full))
-
-
 def diagram_text(trace: Trace) -> str:
     """Draw a trace as a plain-text sequence diagram."""
-    return _text(_diagram(trace, _UNLIMITED, None, False))
+    return plain_text(_diagram(trace, _UNLIMITED, None, False))
 
 
-def _text(lines: Iterable[Text]) -> str:
+def plain_text(lines: Iterable[Text]) -> str:
+    """Join lines without their styles and control codes."""
     return "".join(plain(one).rstrip() + "\n" for line in lines for one in line.plain.split("\n"))
 
 

@@ -17,11 +17,11 @@ from quorate.language.tlaplus.core.values import FALSE, TRUE, ModelValue, functi
 from quorate.language.tlaplus.instance import ModuleSource
 from quorate.language.tlaplus.public import PublicForm, exact_value
 from quorate.support.errors import UsageError
+from quorate.tests.traces.support import render_text
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.claims.verification import ClaimVerdict, verify_claim
 from quorate.traces.display.events import events_of, lanes
 from quorate.traces.display.printing import printed
-from quorate.traces.display.render import render_text
 from quorate.traces.formatting import readable, show, step_text
 from quorate.traces.interchange.likeness import stands_for
 from quorate.traces.interchange.text import parsed
