@@ -22,6 +22,7 @@ from quorate.support.limits import Deadline
 
 from .calls import Aborted, ClientCall, Refused, Workload, WrongAnswer
 from .cluster import NodeProcess, ProcessCluster
+from .http_client import UnlistedStatus
 from .loopback import NonLoopbackAddress, confined
 from .target import NodeClient
 
@@ -54,6 +55,7 @@ class HistoryWriter:
         self.outcomes = Counter[tuple[str, str]]()
         """The number of events, by operation and type."""
         self.errors = Counter[str]()
+        self.unlisted_statuses: set[int] = set()
 
     def now(self) -> float:
         """The seconds since the run began."""
@@ -76,6 +78,8 @@ class HistoryWriter:
         with self.lock:
             if (key := f"{doing}: {text}") in self.errors or len(self.errors) < _MOST_ERRORS:
                 self.errors[key] += 1
+            if isinstance(error, UnlistedStatus):
+                self.unlisted_statuses.add(error.status)
         return text
 
     def close(self) -> None:

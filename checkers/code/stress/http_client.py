@@ -25,6 +25,14 @@ _MOST_BYTES = 1 << 24
 _REDIRECTS = _RETRIES = 4
 
 
+class UnlistedStatus(HTTPException):
+    """An answer whose status is not 2xx, and is in no list of the operation's template."""
+
+    def __init__(self, problem: str, status: int) -> None:
+        super().__init__(problem)
+        self.status = status
+
+
 @dataclass(frozen=True)
 class HttpRequestTemplate:
     """The template of one operation. A status that is not 2xx, and not listed, says nothing."""
@@ -120,7 +128,7 @@ class HttpTemplateClient:
                 return True if by_status and found != 0 and b"false" not in data.lower() else found
             return found
         problem = f"HTTP {status} {data[:80].decode(errors='replace')}"
-        raise Refused(problem) if status in request.refused else HTTPException(problem)
+        raise Refused(problem) if status in request.refused else UnlistedStatus(problem, status)
 
     def _exchange(
         self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]

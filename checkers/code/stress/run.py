@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from functools import cached_property
+from http import HTTPStatus
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -313,7 +314,7 @@ class _StressRun:
         self._nemesis.wait(lambda: retried.complete is not None, until)
         if not retried.complete:
             self._found.nothing = "the first operations did not succeed in time"
-            if any("HTTP 404" in one for one in self._journal.errors):
+            if HTTPStatus.NOT_FOUND in self._journal.unlisted_statuses:
                 self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
         return bool(retried.complete)
 

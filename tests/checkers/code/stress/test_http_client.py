@@ -11,6 +11,7 @@ import pytest
 
 from quorate.checkers.code.stress import ClientCall, Endpoint, Refused
 from quorate.checkers.code.stress.calls import HOST
+from quorate.checkers.code.stress.clients import HistoryWriter
 from quorate.checkers.code.stress.http_client import HttpRequestTemplate, HttpTemplateClient
 from quorate.checkers.code.stress.loopback import NonLoopbackAddress
 
@@ -62,6 +63,16 @@ def test_results():
 def test_all_else_is_unknown(answer):
     with pytest.raises((OSError, HTTPException)):
         perform(ClientCall("read", 1), answer)
+
+
+@pytest.mark.parametrize(("status", "body"), [(404, ""), (502, "upstream said HTTP 404")])
+def test_an_unlisted_status_is_noted_whatever_the_body_says(tmp_path, status, body):
+    requests = {"read": HttpRequestTemplate("/{key}")}
+    with pytest.raises(HTTPException) as raised:
+        perform(ClientCall("read", 1), said(status, body), requests=requests)
+    with closing(HistoryWriter(tmp_path / "history")) as journal:
+        journal.blame(raised.value, "read")
+    assert journal.unlisted_statuses == {status}
 
 
 def test_redirections_stay_among_the_nodes():
