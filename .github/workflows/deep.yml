@@ -11,7 +11,7 @@ permissions:
 
 env:
   # A test that would be skipped for want of one of these fails.
-  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js,etcd,QUORATE_TLC
+  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js,etcd,ZooKeeper,Ray,QUORATE_TLC
 
 jobs:
   shard:
@@ -30,7 +30,8 @@ jobs:
           python-version: "3.11"
           cache: pip
           cache-dependency-path: constraints.txt
-      - uses: actions/cache@v5
+      - uses: actions/cache/restore@v5
+        id: compiled
         with:
           path: .pytest_cache/quorate
           key: deep-compiled-${{ matrix.shard }}-${{ github.sha }}
@@ -46,11 +47,20 @@ jobs:
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends make patch postgresql redis-server \
             default-jdk-headless golang-go golang-etcd-server-dev golang-github-hashicorp-raft-dev \
-            cargo rustfmt etcd-server
+            cargo rustfmt etcd-server zookeeper
+
+      # The tests start Ray in a network namespace, which Ubuntu denies to other users than root.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
 
       - run: make test-deep OPTIONS="--shard ${{ matrix.shard }}/${{ strategy.job-total }} --minutes 240"
 
-      - if: failure()
+      # The plain action would save only after a success. A shard that times out is cancelled.
+      - if: always() && steps.compiled.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: .pytest_cache/quorate
+          key: ${{ steps.compiled.outputs.cache-primary-key }}
+      - if: failure() || cancelled()
         uses: actions/cache/save@v5
         with:
           path: out/deep
