@@ -19,7 +19,8 @@ fetch = sh .ci/conda-python $(1) "$(CURDIR)/.pythons/$(1)/conda"
 on = --no-print-directory VENV=.pythons/$(1)/venv PYTHON=.pythons/$(1)/conda/bin/python
 
 .PHONY: install demo test pytest test-quick test-deep test-long test-changed lint types kernels \
-	bench browser browser-test picture bytecode site clean test-pythons test-newest test-lowest wheels
+	bench browser browser-test picture bytecode site clean test-pythons test-newest test-lowest wheels \
+	deep-programs
 
 install: $(STAMP)
 	@$(BIN)/python .ci/stubs.py
@@ -50,9 +51,11 @@ test: install
 
 # Tests start some hundred processes. With PYTHONDONTWRITEBYTECODE, each would compile what changed,
 # and each pytest would take a second to rewrite the assertions of its plugins.
+# What cannot be imported here is left to the tests, which show the error.
 bytecode: install
 	@$(BIN)/python -m compileall -q moved.py benchmarks $(dir $(wildcard */py.typed))
-	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only tests/meta/test_parts.py >/dev/null
+	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only tests/meta/test_parts.py \
+		>/dev/null 2>&1 || true
 
 pytest: bytecode
 	$(BIN)/python -m quorate.tests.parts $(OPTIONS)
@@ -90,7 +93,13 @@ $(UV): | $(STAMP)
 
 # The same tests with all their seeds and sizes, those that need TLC, and the planted mistakes.
 # It goes on where the last run stopped: see docs/testing.md.
-test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
+test-deep: $(if $(filter --list --help -h,$(OPTIONS)),install,bytecode deep-programs)
+	@if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
+		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" \
+		$(BIN)/python -m quorate.tests.tiers.deep $(OPTIONS)
+
+deep-programs: browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
+	@echo "Looking for the programs that the deep suite needs: see docs/testing.md"
 	@sh .ci/system-package patch patch
 	@sh .ci/system-package javac default-jdk-headless
 	@sh .ci/system-package go golang-go
@@ -102,9 +111,6 @@ test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package etcd etcd-server
 	@sh .ci/system-package qemu-aarch64 qemu-user
 	@sh .ci/make-arm $(VENV)/arm $(UV)
-	if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
-		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" \
-		$(BIN)/python -m quorate.tests.tiers.deep $(OPTIONS)
 
 test-long: test-deep
 
