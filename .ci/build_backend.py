@@ -6,6 +6,7 @@ They run no import hooks. So a wheel gets stubs for old names, and an editable i
 
 import base64
 import hashlib
+import shutil
 import warnings
 import zipfile
 from pathlib import Path
@@ -21,6 +22,7 @@ def build_wheel(
     metadata_directory: str | None = None,
 ) -> str:
     """Build the wheel, and add the stubs to it."""
+    shutil.rmtree("build/lib", ignore_errors=True)  # It may hold modules that have moved since.
     name = build_meta.build_wheel(wheel_directory, config_settings, metadata_directory)
     files = {f"quorate/{path.as_posix()}": text for path, text in stubs.stubs().items()}
     _add(Path(wheel_directory, name), files)

@@ -44,6 +44,16 @@ def wheel(site):
     shutil.unpack_archive(site / "quorate.whl", site, "zip")
 
 
+def test_a_wheel_has_nothing_of_an_earlier_build(tmp_path):
+    stale = tmp_path / "build/lib/quorate/gone.py"
+    stale.parent.mkdir(parents=True)
+    stale.touch()
+    zipfile.ZipFile(tmp_path / "quorate.whl", "w").close()
+    program = f"import sys; sys.path.append({str(ROOT / '.ci')!r})\n{BUILD}"
+    subprocess.run([sys.executable, "-c", program, tmp_path], cwd=tmp_path, check=True)
+    assert not stale.exists()
+
+
 def imports():
     yield from listed("documented.txt")
     for group in PUBLIC.values():
