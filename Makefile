@@ -109,6 +109,7 @@ deep-programs: browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package rustfmt rustfmt
 	@sh .ci/system-package node nodejs
 	@sh .ci/system-package etcd etcd-server
+	@sh .ci/system-package /usr/share/zookeeper/bin/zkServer.sh zookeeper
 	@sh .ci/system-package qemu-aarch64 qemu-user
 	@sh .ci/make-arm $(VENV)/arm $(UV)
 

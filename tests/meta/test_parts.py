@@ -1,6 +1,5 @@
 """Each tier holds its tests once, divides them by their durations, and says what has not run."""
 
-import os
 import subprocess
 import sys
 from pathlib import Path
@@ -192,6 +191,14 @@ def test_the_quick_tier_takes_from_every_folder_and_says_what_it_left_out():
     ]
 
 
+def test_the_quick_tier_runs_a_file_whose_duration_is_not_recorded(monkeypatch):
+    run = []
+    monkeypatch.setattr(durations, "files_of_tests", lambda _: [*FILES, "tests/cli/test_new.py"])
+    monkeypatch.setattr(quick, "run_jobs", lambda _, jobs, __: run.extend(jobs))
+    quick.main([])
+    assert any("tests/cli/test_new.py" in job.units for job in run)
+
+
 def test_the_quick_tier_says_that_options_may_leave_out_more(monkeypatch, capsys):
     monkeypatch.setenv("PYTEST_ADDOPTS", "--lf")
     monkeypatch.setattr(quick, "run_jobs", lambda *_: 0)
@@ -243,8 +250,8 @@ def test_a_sitting_goes_on_where_the_last_one_stopped(sitting, tmp_path):
     (tmp_path / "broken").touch()
     status, ran, output = sitting()
     assert (status, ran) == (1, ["a", "b"])
-    assert "\nFailed: b\nStill to run" in output
-    assert output.endswith(":\n    1 in b (1)\n")
+    assert "\nStill to run" in output
+    assert output.endswith(":\n    1 in b (1)\nFailed: b\n")
     assert sitting("--list")[:2] == (0, [])
     (tmp_path / "broken").unlink()
     status, ran, output = sitting()
@@ -287,19 +294,17 @@ def test_a_pass_at_the_second_attempt_is_named_unless_the_code_has_changed(
         assert ("passed whole. " in output) != is_named
 
 
-def test_a_unit_that_has_changed_since_its_pass_is_named(sitting, tmp_path, monkeypatch):
-    for name in [name for name in os.environ if name.startswith("GIT_")]:
-        monkeypatch.delenv(name)
-    (tmp_path / "a").write_text("old")
-    settings = ["-c", "user.name=test", "-c", "user.email=test@localhost"]
-    for command in ["init"], ["add", "a"], ["commit", "--no-gpg-sign", "-m", "Begin"]:
-        subprocess.run(["git", *settings, *command], cwd=tmp_path, check=True, capture_output=True)
-    assert "Changed" not in sitting("--only", "a")[2]
-    (tmp_path / "a").write_text("new")
-    status, ran, output = sitting()
-    assert (status, ran) == (0, ["b"])
-    assert "\nChanged since it passed: a\n" in output
-    assert "passed whole. " not in output
+@pytest.mark.parametrize(
+    ("file", "again"),
+    [("a", ["a"]), ("a/code/store.py", ["a"]), ("a/mistakes/x.patch", []), ("a/.quorate/x", [])],
+)
+def test_a_unit_that_has_changed_since_its_pass_runs_again(sitting, tmp_path, file, again):
+    (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / file).write_text("old")
+    assert sitting("--only", "a")[:2] == (0, ["a"])
+    assert sitting("--only", str(tmp_path / "a"))[:2] == (0, [])
+    (tmp_path / file).write_text("new")
+    assert sitting("--only", "a")[:2] == (0, again)
 
 
 @pytest.fixture
@@ -339,10 +344,16 @@ def test_a_run_with_options_is_no_pass_if_nothing_runs(sitting, deep_files):
         sitting("--only=a", "-x")
 
 
-@pytest.mark.parametrize("wrong", ["--shard=3/2", "--shard=0/2", "--shard=1", "--only=nowhere"])
+@pytest.mark.parametrize(
+    "wrong",
+    [
+        *("--shard=3/2", "--shard=0/2", "--shard=1", "--only=nowhere", "--only=a --shard=2/2"),
+        *("--minutes=-5", "--list --restart"),
+    ],
+)
 def test_a_choice_of_nothing_is_refused(sitting, wrong):
     with pytest.raises(SystemExit, match="2"):
-        sitting(wrong)
+        sitting(*wrong.split())
 
 
 SKIPS = """

@@ -20,9 +20,10 @@ from tempfile import TemporaryDirectory
 from quorate.benchmarks.mistakes.planting import EXAMPLES, PROJECTS, known_misses, projects_in
 from quorate.support.limits import Deadline
 from quorate.tests.parts import PARTS, files_by_part
-from quorate.tests.tiers import durations, timing
+from quorate.tests.tiers import durations
 from quorate.tests.tiers.durations import ROOT
 from quorate.tests.tiers.jobs import ADDED_OPTIONS, OUT_OF_TIME, Job, pytest_job, run_jobs
+from quorate.tests.tiers.rounds import Round, digest
 
 JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
@@ -85,42 +86,6 @@ def narrowed(jobs, wanted, seconds):
     return tests + [job for job in jobs if not job.is_pytest and wanted.issuperset(job.units)]
 
 
-class Round:
-    """The journals of the sittings so far. Each is named by its number and its commit."""
-
-    def __init__(self, folder):
-        self.folder = folder
-
-    def new_journal(self, commit):
-        self.folder.mkdir(parents=True, exist_ok=True)
-        journal = self.folder / f"{len(self._journals()) + 1:04}-{commit}.jsonl"
-        journal.touch()
-        return journal
-
-    def _journals(self):
-        return sorted(self.folder.glob("*.jsonl"))
-
-    def entries(self):
-        return {entry.name: entry for entry, _ in self.history()}
-
-    def history(self):
-        """Each entry with its commit, oldest first."""
-        return [
-            (entry, journal.stem.partition("-")[2])
-            for journal in self._journals()
-            for entry in timing.read(journal).values()
-        ]
-
-    def passed(self):
-        """The commit at which each unit has passed."""
-        last = {entry.name: (entry, commit) for entry, commit in self.history()}
-        return {name: commit for name, (entry, commit) in last.items() if entry.has_passed}
-
-    def forget(self):
-        if self.folder.exists():
-            shutil.rmtree(self.folder)
-
-
 def reservations(units, current):
     """A line for each pass that says less than it seems to."""
     entries = current.entries()
@@ -128,25 +93,14 @@ def reservations(units, current):
     lines = [_skips(entries[unit]) for unit in passed if entries[unit].skipped]
     known = {unit: commit for unit, commit in passed.items() if re.fullmatch("[0-9a-f]+", commit)}
     failures = {(entry.name, commit) for entry, commit in current.history() if not entry.has_passed}
-    changes = {commit: _changed_since(commit) for commit in set(known.values())}
-    for unit, commit in known.items():
-        if (unit, commit) in failures:
-            lines.append(f"Failed, and then passed at the same commit: {unit}")
-        if unit in changes[commit]:
-            lines.append(f"Changed since it passed: {unit}")
+    repeated = [unit for unit, commit in known.items() if (unit, commit) in failures]
+    lines += [f"Failed, and then passed at the same commit: {unit}" for unit in repeated]
     return sorted(lines)
 
 
 def _skips(entry):
     count = f"{entry.skipped} of {len(entry.cases)}" if entry.skipped < len(entry.cases) else "all"
     return f"Skipped, {count} cases: {entry.name}"
-
-
-def _changed_since(commit):
-    """The files that differ from a commit, and their folders. A mistake is no part of a project."""
-    files = _git("diff", "--name-only", "--relative", commit, "--").splitlines()
-    own = [Path(file) for file in files if "/mistakes/" not in file]
-    return {*files, *(folder.as_posix() for file in own for folder in file.parents)}
 
 
 def standing(seconds, current, what="units of the deep suite"):
@@ -157,7 +111,6 @@ def standing(seconds, current, what="units of the deep suite"):
     lines += [f"  {count} at {commit}" for commit, count in Counter(passed.values()).items()]
     lines += reservations(seconds, current)
     lines += [f"Known to be missed: {unit}" for unit in passed if _is_known_miss(unit)]
-    lines += [f"Failed: {unit}" for unit in entries if unit not in passed]
     left = defaultdict(list)
     for unit, own in seconds.items():
         if unit not in passed:
@@ -166,6 +119,7 @@ def standing(seconds, current, what="units of the deep suite"):
         minutes = _minutes(map(sum, left.values()))
         lines.append(f"Still to run, with estimates in processor minutes ({minutes} in all):")
         lines += [f"  {len(own):3} in {group} ({_minutes(own)})" for group, own in left.items()]
+    lines += [f"Failed: {unit}" for unit in entries if unit not in passed]
     return "\n".join(lines)
 
 
@@ -185,13 +139,11 @@ def _minutes(seconds):
 
 
 def _commit():
-    return _git("describe", "--always", "--dirty", "--exclude=*").strip() or "unknown"
-
-
-def _git(*arguments):
     if not shutil.which("git"):
-        return ""
-    return subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True).stdout
+        return "unknown"
+    command = ["git", "describe", "--always", "--dirty", "--exclude=*"]
+    described = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    return described.stdout.strip() or "unknown"
 
 
 def _shard(text):
@@ -210,8 +162,9 @@ def _parser():
     parser.add_argument("--shard", type=_shard, default=(1, 1), metavar="K/N", help="one of N")
     parser.add_argument("--only", nargs="+", default=["."], metavar="PATH", help="units below")
     parser.add_argument("--minutes", type=float, help="start nothing later")
-    parser.add_argument("--list", action="store_true", help="only print what is still to run")
-    parser.add_argument("--restart", action="store_true", help="forget what has passed")
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument("--list", action="store_true", help="only print what is still to run")
+    either.add_argument("--restart", action="store_true", help="forget what has passed")
     parser.add_argument("--record", action="store_true", help="renew the recorded durations")
     return parser
 
@@ -223,15 +176,20 @@ def main(arguments):
     files = seconds_of_files()
     programs = jobs_of_projects() + jobs_of_generated_code()
     seconds = files | {job.units[0]: job.seconds for job in programs}
+    if given.minutes is not None and not given.minutes >= 0:
+        parser.error("--minutes cannot be negative")
     for path in given.only:
-        if not any(Path(unit).is_relative_to(path) for unit in seconds):
+        if not any((ROOT / unit).is_relative_to(ROOT / path) for unit in seconds):
             parser.error(f"--only {path}: the deep suite has nothing there")
     number, count = given.shard
     jobs = durations.deal(jobs_of_tests(files) + programs, count)[number - 1]
     units = (unit for job in jobs for unit in job.units)
-    wanted = {unit for unit in units if any(map(Path(unit).is_relative_to, given.only))}
+    folders = [ROOT / path for path in given.only]
+    wanted = {unit for unit in units if any(map((ROOT / unit).is_relative_to, folders))}
+    if not wanted:
+        parser.error(f"shard {number} of {count} has none of the chosen units")
     deadline = Deadline(None if given.minutes is None else given.minutes * 60)
-    current = Round(JOURNALS)
+    current = Round(JOURNALS, {unit: digest(ROOT / unit) for unit in seconds})
     if given.restart:
         current.forget()
     if given.list:
@@ -259,7 +217,7 @@ def main(arguments):
     passed = current.passed().keys()
     if passed >= seconds.keys():
         count = len(reservations(seconds, current))
-        but = f", but for what is listed above as skipped, changed or failed ({count})"
+        but = f", but for what is listed above as skipped or failed ({count})"
         print(f"The deep suite has passed whole{but if count else ''}.", end=" ")
         print("The next run begins a new round.")
         current.forget()

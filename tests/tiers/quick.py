@@ -1,4 +1,4 @@
-"""`make test-quick`: the rules of the repository, and the cheapest files of each folder."""
+"""`make test-quick`: the rules of the repository, new files, and the cheapest of each folder."""
 
 # ruff: noqa: T201 - it is a program
 
@@ -41,8 +41,11 @@ def _top_folder(file):
 
 
 def main(options):
-    seconds = durations.estimates(durations.files_of_tests(ROOT), durations.read(durations.SHALLOW))
-    taken = chosen(seconds, BUDGET)
+    recorded = durations.read(durations.SHALLOW)
+    seconds = durations.estimates(durations.files_of_tests(ROOT), recorded)
+    cheap = chosen(seconds, BUDGET)
+    taken = {file: own for file, own in seconds.items() if file in cheap or file not in recorded}
+    print(f"Running {len(taken)} files of tests.", flush=True)
     runs = durations.cut(taken, sum(taken.values()) / workers())
     jobs = [pytest_job({file: taken[file] for file in run}, options) for run in runs]
     with TemporaryDirectory() as folder:
