@@ -108,6 +108,9 @@ class TransitionTester:
         self.instance = self.explored.graph.instance
         self.deadline = NO_DEADLINE
         self.seconds = 0.0
+        self._pause = NO_DEADLINE
+        self._has_paused = False
+        self._rest: tuple[int, Iterator[PlannedWalk]] = 0, iter(())
         self._has_failed = mmap.mmap(-1, 1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
@@ -139,27 +142,22 @@ class TransitionTester:
 
     # -- driving -----------------------------------------------------------------------------------
 
-    def drive(self, deadline: Deadline) -> None:
+    def drive(self, deadline: Deadline, pause: Deadline = NO_DEADLINE) -> None:
         """Drive in rounds, planning again for the moves that failures cut off.
 
-        It goes on where an earlier call has stopped. If the stage is not selected, sessions only
-        start.
+        It goes on where an earlier call has stopped. Unless something has failed, it stops between
+        two walks at the `pause`, and then keeps its plan. If the stage is not selected, sessions
+        only start.
         """
         self.deadline = Deadline(deadline.remaining)
+        # The plan of workers is not used up, and they would try its forbidden steps again.
+        self._pause = pause if self._is_wanted and not self.spec.others else NO_DEADLINE
+        wanted, walks = self._rest if self.ended is StopReason.PAUSED else self._first_planned()
         self.ended = StopReason.DONE
         stuck = 0
-        starts = self.moves.initial
-        # The plan may skip an initial state that has no successor or is one of several.
-        alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
-        unmoved = (
-            []
-            if alone and self._is_wanted
-            else [PlannedWalk(start, ()) for start in starts.tolist()]
-        )
-        wanted, walks = self._planned()
-        walks = chain(unmoved, walks)
         while self.ended is StopReason.DONE:
-            for ended in self._round(walks, wanted):
+            endings = self._round(walks, wanted)
+            for ended in endings:
                 stuck += ended is StopReason.STUCK
                 if ended in (StopReason.LATE, StopReason.INTERRUPTED):
                     self.ended = ended
@@ -167,13 +165,27 @@ class TransitionTester:
                 self.ended = StopReason.STUCK
             elif stuck and self.deadline.is_over and self.ended is StopReason.DONE:
                 self.ended = StopReason.LATE
-            if self._has_failed[0]:
+            if self._has_failed[0] or self.ended is not StopReason.DONE:
                 break
-            if self.ended is StopReason.DONE:
+            if self.done.failures:
+                self._pause = NO_DEADLINE
+            if StopReason.PAUSED not in endings:
                 wanted, walks = self._planned()
                 if not wanted:
                     break
+            elif not self.done.failures:
+                self._rest = wanted, walks
+                self.ended = StopReason.PAUSED
         self.seconds += self.deadline.elapsed
+
+    def _first_planned(self) -> tuple[int, Iterator[PlannedWalk]]:
+        """The plan may skip an initial state that has no successor or is one of several."""
+        starts = self.moves.initial
+        wanted, walks = self._planned()
+        alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
+        if alone and self._is_wanted:
+            return wanted, walks
+        return wanted, chain([PlannedWalk(start, ()) for start in starts.tolist()], walks)
 
     def _planned(self) -> tuple[int, Iterator[PlannedWalk]]:
         """Return the number of reachable moves left, and walks that cover them."""
@@ -242,6 +254,7 @@ class TransitionTester:
         """
         deadline = self.deadline if done is None else NO_DEADLINE
         patience = self.options.step_limit
+        self._has_paused = False
         if done is None:
             done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
             walks = self._while_open(walks, done)
@@ -263,10 +276,12 @@ class TransitionTester:
             done.failures.append(failure)
             if failure.move is not None:
                 done.failing[failure.move] = True
+        if ended is StopReason.DONE and self._has_paused:
+            ended = StopReason.PAUSED
         return done, ended
 
     def _while_open(self, walks: Iterable[PlannedWalk], done: WalkResults) -> Iterator[PlannedWalk]:
-        """Yield walks; with `fail_fast`, until any worker has a failure."""
+        """Yield walks until the pause, and with `fail_fast` until any worker has a failure."""
         for walk in walks:
             if self._has_failed[0]:
                 return
@@ -274,6 +289,9 @@ class TransitionTester:
             outcomes = (failure.outcome for failure in done.failures)
             if self.options.fail_fast and set(outcomes) - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True
+            if done.steps and self._pause.is_over:
+                self._has_paused = True
+                return
 
     def _tell(self, steps: int) -> None:
         steps += self.done.steps

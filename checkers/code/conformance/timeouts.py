@@ -23,10 +23,11 @@ _IDLE = 0.1  # processor seconds that a call may use while it waits
 
 
 class StopReason(Enum):
-    """The reason work ended: completion, the deadline, an interrupt or a call that hangs."""
+    """The reason work ended: completion, the deadline, a pause, an interrupt or a hanging call."""
 
     DONE = "done"
     LATE = "late"
+    PAUSED = "paused"
     INTERRUPTED = "interrupted"
     STUCK = "stuck"
 

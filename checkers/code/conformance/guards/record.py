@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from quorate.language.guards import Guard
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 
 from ..result import DivergenceGroup
@@ -18,13 +19,17 @@ from .needed import GuardNeeds
 
 @dataclass(frozen=True)
 class GuardCoverage:
-    """The guards of an instance, the findings, and what was left out. `steps` is the cost."""
+    """The guards of an instance, the findings, and what was left out. `steps` is the cost.
+
+    A test that has paused can `resume` with a new deadline. Its result replaces this one.
+    """
 
     guards: tuple[TestedGuard, ...] = ()
     findings: tuple[DivergenceGroup, ...] = ()
     omissions: tuple[Omission, ...] = ()
     steps: int = 0
     is_late: bool = False
+    resume: Callable[[Deadline], GuardCoverage] | None = None
 
 
 class GuardRecord:
@@ -101,9 +106,8 @@ class GuardRecord:
     def coverage(self, steps: int) -> GuardCoverage:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self._graph
-        for guard in self.needs.withheld:
-            self.undecided[guard] = f"the code was not asked, since {graph.rule.doubt(guard)}"
-        every = {*self.needs.needed, *self.missing, *self.undecided, *self._unfollowed()}
+        every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
+        every.update(self._unfollowed())
         guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=_in_order)
         omissions = list(self._limits())
@@ -129,6 +133,9 @@ class GuardRecord:
         because = ""
         if guard in self.missing:
             verdict = GuardVerdict.MISSING
+        elif guard in self.needs.withheld:
+            verdict = GuardVerdict.UNDECIDED
+            because = f"the code was not asked, since {self._graph.rule.doubt(guard)}"
         elif because := self.undecided.get(guard) or self._failed.get(guard, ""):
             verdict = GuardVerdict.UNDECIDED
         elif guard in self.lacked and self.is_followed:

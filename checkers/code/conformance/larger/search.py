@@ -79,6 +79,7 @@ class LargerRuns:
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
     5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
+    7. Runs that have paused can `resume` with a new deadline. Its result includes this one.
     """
 
     runs: int = 0
@@ -93,6 +94,11 @@ class LargerRuns:
     is_complete: bool = True
     agreed: tuple[AgreedRuns, ...] = ()
     keys: int = 0
+    resume: Callable[[Deadline], LargerRuns] | None = None
+
+
+class _Paused(Exception):
+    """The search stops between two sizes, and can go on there."""
 
 
 def run_larger(
@@ -111,6 +117,7 @@ def run_larger(
     model: str = "SPEC",
     threshold: int = 0,
     plan: CampaignPlan = IN_MEMORY,
+    pause: Deadline = NO_DEADLINE,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
 
@@ -118,6 +125,7 @@ def run_larger(
     for what is slow. The spec is judged by its invariants and step properties among `properties`
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
+    After the `pause`, no further size is begun.
     """
     sizes = InstanceSizes(lambda given: _watched(make(given)), parameters, threshold)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
@@ -141,8 +149,7 @@ def run_larger(
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
         search.key_plans = plans[usual::2] or plans
-    with strict_awaiting(adapter):
-        return search.result(workers, lambda steps: progress(f"larger instances: {steps:,} steps"))
+    return search.result(workers, lambda steps: progress(counted(steps, "step")), pause, deadline)
 
 
 def _watched(instance: Instance) -> Instance:
@@ -199,15 +206,31 @@ class _Search:
         self._keys = 0
         self._is_cut_short = False
         self._best: list[tuple[Size, _SizeResult]] = []
+        self._pause = NO_DEADLINE
+        self._first = 0  # of the sizes that are left
+        self._count = 0
+        self._can_share = True
+        self._ahead: dict[int, _SizeResult] = {}  # sizes that workers had done before a pause
 
-    def result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
+    def result(
+        self, workers: int, tell: Callable[[int], None], pause: Deadline, deadline: Deadline
+    ) -> LargerRuns:
         """Search, and sum up."""
+        self._pause = pause
+        self.code = replace(self.code, deadline=deadline)
+        with strict_awaiting(self.code.adapter):
+            return self._result(workers, tell)
+
+    def _result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
         finding = None
+        resume = None
         is_complete = False
         done = self._counts
         try:
             finding = self._searched(workers, tell) or self._with_keys(tell)
             is_complete = not self._is_cut_short
+        except _Paused:
+            resume = partial(self.result, workers, tell, NO_DEADLINE)
         except KeyboardInterrupt:
             self._omissions.append(INTERRUPTION)
         except Limit.TIME.reached():
@@ -228,8 +251,9 @@ class _Search:
             omissions=tuple(dict.fromkeys(self._omissions)),
             finding=finding,
             is_complete=is_complete,
-            agreed=() if finding else tuple(self._agreed()),
+            agreed=() if finding or resume else tuple(self._agreed()),
             keys=self._keys,
+            resume=resume,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:
@@ -245,29 +269,31 @@ class _Search:
 
     def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
-        first = 0
-        count = len(self.sizes.chosen())
-        while first < count:
+        self._count = self._count or len(self.sizes.chosen())
+        while self._first < self._count:
             sizes = self.sizes.chosen()
             if not any(size.raised for size in sizes) and not self.sizes.ceilings:
                 is_listed = self.sizes.example.declared_sizes() is not None
                 kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
                 self._omissions.append(kind.of())
-            for size, result in self._results(sizes, first, workers, tell):
+            workers = workers if self._can_share else 1
+            for size, result in self._results(sizes, self._first, workers, tell):
                 if workers > 1 and result.failure and not self._repeats(size, result.failure):
-                    workers = 1  # Their sessions share something, such as a file.
+                    self._can_share = False  # Their sessions share something, such as a file.
                     break
                 self._note(size, result)
                 ceilings = dict(self.sizes.ceilings)
                 if result.failure and (finding := self._finding(size, result.failure)):
                     return finding
-                first += ceilings == self.sizes.ceilings
+                self._first += ceilings == self.sizes.ceilings
         return None
 
     def _with_keys(self, tell: Callable[[int], None]) -> LargerFinding | None:
         """Take runs of several keys at once, in the first size or else in a small instance."""
         if not self.key_plans:
             return None
+        if self._pause.is_over:
+            raise _Paused
         size = self.sizes.chosen()[0]
         instance = self.sizes.fresh(size.parameters) or self.sizes.example
         tester = KeyTester(instance, self.code)
@@ -305,6 +331,8 @@ class _Search:
         """Yield the results of the sizes from the `first` on, up to one that fails."""
         workers = min(workers, len(sizes) - first)
         before = self._counts.steps
+        ahead = self._ahead
+        self._ahead = {}
 
         def share(worker: int, tell: Callable[[int], None]) -> list[_SizeResult]:
             found: list[_SizeResult] = []
@@ -319,8 +347,8 @@ class _Search:
                 plans = () if is_left_out else self._plans_of(at, sizes)
                 parts = len(sizes[at::workers]) + (_FOR_KEYS if self.key_plans else 0)
                 ration = Deadline(self.code.deadline.remaining / parts)
-                found.append(self._tried(sizes[at], plans, counting, ration))
-                if found[-1].failure or found[-1].stopped:
+                found.append(ahead.get(at) or self._tried(sizes[at], plans, counting, ration))
+                if found[-1].failure or found[-1].stopped or self._pause.is_over:
                     break
             return found
 
@@ -331,8 +359,14 @@ class _Search:
             shares = [share(0, told)]
         else:
             shares = together(lambda wire: share(wire.number, wire.tell), workers, told)
-        for at, size in enumerate(sizes[first:]):
-            yield size, (result := shares[at % workers][at // workers])
+        results: dict[int, _SizeResult] = {}
+        for worker, own in enumerate(shares):
+            results.update(zip(range(first + worker, len(sizes), workers), own, strict=False))
+        for at in range(first, len(sizes)):
+            if at not in results:
+                self._ahead = results
+                raise _Paused
+            yield sizes[at], (result := results[at])
             if result.failure:
                 return
 

@@ -177,7 +177,7 @@ class CrashTester(CaseRunner):
             return struck.is_sign or bool(struck.decisive)
 
         while trials := self._waiting[: most - len(self._tried)]:
-            if self._tried and deadline.is_over:
+            if self._tried and (deadline.is_over or self.has_paused):
                 return len(trials)
             found = self._each(self._struck_at, trials, workers, deadline, ends_round)
             self._tried += zip((case for case, _ in trials), found, strict=False)

@@ -8,7 +8,7 @@ import mmap
 import pickle
 import sys
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count, takewhile
@@ -51,6 +51,7 @@ from quorate.language.observable import observable
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.plurals import counted
 from quorate.support.processes import ProcessPool
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import FieldDiff
@@ -74,6 +75,8 @@ R = TypeVar("R")
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
+_DONE = b"d"  # the mark of an item
+_LAST = b"l"  # and of one after which no other is wanted
 _SHRINKING = 120  # other ways to a case that are tried
 
 
@@ -117,6 +120,9 @@ class CaseRunner(ABC):
     flaws: tuple[str, ...]
     cases: list[OverlapCase] = field(default_factory=list)
     plan: CampaignPlan = field(default=IN_MEMORY, kw_only=True)
+    tell: Callable[[str], None] = field(default=lambda _: None, kw_only=True)
+    share: float = field(default=1.0, kw_only=True)
+    """The fraction of its time after which a search pauses. Begun again, it repeats no run."""
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
@@ -124,10 +130,19 @@ class CaseRunner(ABC):
         self._subjects = TrialSubjects(self.adapter, self.instance, self._judge, self._paths)
         self._guards = GuardTrials(self.instance)
         self._deadline = NO_DEADLINE
+        self.has_paused = False
+        self._finished: list[tuple[Hashable, Any]] = []
+        self._recalled: dict[Hashable, Any] = {}
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
         self._keeps_power = not loses_power(adapter)
+
+    def resume(self) -> None:
+        """Let the next search take all its time, and use the results of the one that has paused."""
+        self.share = 1.0
+        self.has_paused = False
+        self._recalled = dict(self._finished)
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
@@ -219,14 +234,28 @@ class CaseRunner(ABC):
 
         The results end with the first that `is_last`.
         """
-        last = mmap.mmap(-1, len(items) + 1)  # a flag for each item
+        marks = mmap.mmap(-1, len(items) + 1)  # one for each item
+        pause = Deadline(deadline.remaining * self.share) if self.share < 1 else deadline
+        keys = [(work, item) for item in items]
+        recalled = self._recalled if deadline is not NO_DEADLINE else {}
 
         def results(first: int) -> Iterator[R]:
+            has_worked = False
             for at in range(first, len(items), workers):
-                if at > first and (deadline.is_over or last.find(b"\1", 0, at) >= 0):
+                if at > first and marks.find(_LAST, 0, at) >= 0:
                     return
-                yield (result := work(items[at]))
-                last[at] = is_last(result)
+                if recalled and keys[at] in recalled:
+                    result = recalled[keys[at]]
+                elif has_worked and pause.is_over:
+                    return
+                else:
+                    result = work(items[at])
+                    has_worked = True
+                yield result
+                marks[at : at + 1] = _LAST if is_last(result) else _DONE
+
+        def tell() -> None:
+            self.tell(f"{marks[:].count(_DONE):,} of {counted(len(items), 'case')}")
 
         def share(first: int) -> list[R]:
             self._deadline = deadline
@@ -240,14 +269,19 @@ class CaseRunner(ABC):
                 return list(results(first))
 
         number_newer_classes()
-        pool = ProcessPool(
-            workers, ordered=True, deadline=Deadline(max(deadline.remaining, 0) + 12 * _RUN)
-        )
+        latest = Deadline(max(deadline.remaining, 0) + 12 * _RUN)
+        pool = ProcessPool(workers, ordered=True, deadline=latest, on_wait=tell)
         tasks = range(min(workers, len(items)))
         shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
-        places = (divmod(at, workers) for at in range(last.find(b"\1") + 1 or len(items)))
+        wanted = marks.find(_LAST) + 1 or len(items)
+        places = (divmod(at, workers) for at in range(wanted))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
-        return [shares[worker][at] for at, worker in done]
+        found = [shares[worker][at] for at, worker in done]
+        if self.share < 1 and deadline is not NO_DEADLINE:
+            self.has_paused |= len(found) < wanted
+            for first, own in enumerate(shares):
+                self._finished += zip(keys[first:wanted:workers], own, strict=False)
+        return found
 
     def _shortened(self, case: OverlapCase, fails: Callable[[OverlapCase], bool]) -> OverlapCase:
         """Leave out steps on the way to a case, for as long as it fails."""

@@ -103,7 +103,10 @@ class OverlapTester(CaseRunner):
             if found.failure is None:
                 text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
                 found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
+        elif self.has_paused:
+            found = Interleaving()
         else:
+            self.share = 1.0  # Runs under random delays cannot be resumed.
             found = self._at_random(search, sampler, schedules - aimed)
         omissions = found.omissions
         if search.is_late or search.deadline.is_over:
@@ -305,6 +308,7 @@ class OverlapTester(CaseRunner):
                 max_delay=DELAY,
                 fixed_clocks=True,
                 preemptive=self._threaded,
+                progress=self.tell,
                 **search.options,
             )
             case = found.failure and self._case_of(found.failure.schedule)
