@@ -10,9 +10,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate import api
+from quorate.api import arguments
 from quorate.api.arguments import AdapterLike
 from quorate.api.calls import library_call
 from quorate.api.catalog.named_code import replay_command
+from quorate.api.catalog.projects import code_time_of
 from quorate.api.judging.implementations import TypedJobResult
 from quorate.api.judging.specs import SpecCheckJob, judge
 from quorate.api.progress import ProgressCallback
@@ -105,6 +107,13 @@ def checked(
     return result
 
 
+def _project_time(spec: type[Spec] | str, *, is_sized: bool) -> float | None:
+    """A test has no limit but `code_time`. A campaign without a given size finds that by itself."""
+    if not (seconds := code_time_of(arguments.model_of(spec))):
+        return math.inf
+    return seconds if is_sized else None
+
+
 def conformed(
     spec: type[Spec] | str,
     *,
@@ -126,6 +135,8 @@ def conformed(
     The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
     differs, or not all was driven; UsageError, SpecErrors.
     """
+    if time_limit is None:
+        time_limit = _project_time(spec, is_sized=bool(instance or parameters or runs))
     result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
         spec,
         parameters,

@@ -153,8 +153,8 @@ def conform(
 ) -> Result[ConformanceReport | NodeReport]:
     """Test an implementation against a spec, as `quorate conform` does.
 
-    Without a `time_limit`, the project's `code_time` applies, if it sets one. A campaign that
-    chooses its own instances has default limits. `time_limit=math.inf` lifts them all.
+    A campaign that chooses its own instances has default limits, of which the time is the
+    project's `code_time`. `time_limit=math.inf` lifts them.
     For free nodes, also if they are given by name, the evidence is a `NodeReport`.
     """
     is_unlimited = time_limit == math.inf
@@ -181,12 +181,14 @@ def conform(
         stages=arguments.stages_of(stages),
         fail_fast=fail_fast,
     )
-    if not is_unlimited:
-        asked = asked.in_project(named)
     flaws = arguments.names_of("flaws", flaws)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
-    if (system := free_nodes(named, asked.against)) is not None:
+    system = free_nodes(named, asked.against)
+    is_sized = bool(instance or assignments or max_states) if system is None else bool(runs)
+    if not (is_unlimited or is_sized):
+        asked = asked.in_project(named)
+    if system is not None:
         from ..running.nodes import campaign, clusters
 
         campaign.require_options(asked)

@@ -43,10 +43,25 @@ def limits(monkeypatch):
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
     put("clearing", settings=setting)
     assert quorate("ci").status == 0
-    assert quorate("conform", "shelf", "--instance", "clearing").status == 0
+    assert quorate("conform", "shelf").status == 0
     assert api.conform("shelf")
     check_code("shelf")
-    assert limits() == [str(limit)] * 4
+    check_code("shelf", instance="clearing")
+    assert limits() == [str(limit)] * 5
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
+    put("clearing", settings="code_time = 777")
+    assert api.conform("shelf", instance="clearing")
+    assert limits() == ["None"]
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+def test_a_fixture_has_no_limit_without_code_time(check_code, limits):
+    put("clearing")
+    check_code("shelf")
+    assert limits() == ["None"]
 
 
 @pytest.mark.parametrize(
