@@ -41,9 +41,9 @@ def runs_of(instance):
         yield [(x, state, dict(zip(semantics.variables, state, strict=True))) for x, state in steps]
 
 
-def comparable(name, variable, value):
-    """A participant of three-phase commit that aborts does not show if it has said No."""
-    if name.startswith("three") and variable == "vote":
+def comparable(variable, value):
+    """A participant that aborts does not show if it has said No or was told. No claim asks."""
+    if variable == "vote":
         return {node for node, vote in value.items() if vote and vote.name == "YES"}
     return value
 
@@ -69,8 +69,8 @@ def test_derived_variables_equal_the_specs(name, parameters, derived):
         for label, _, values in run:
             assert not tracker.observe({x: values[x] for x in values if x not in hidden}, label)
             for variable in derived:
-                expected = comparable(name, variable, values[variable])
-                assert comparable(name, variable, tracker.state[variable]) == expected
+                expected = comparable(variable, values[variable])
+                assert comparable(variable, tracker.state[variable]) == expected
                 seen[variable].add(values[variable])
     assert all(len(values) > 1 for values in seen.values())
 
