@@ -8,6 +8,8 @@ from random import Random
 import pytest
 
 from quorate.checkers.code.judge import Judge
+from quorate.checkers.code.judge.half_steps import HarmSearch
+from quorate.checkers.code.judge.steps import SpecSteps
 from quorate.harness.history import (
     Answer,
     Call,
@@ -247,6 +249,31 @@ def test_even_a_step_that_changes_nothing_can_leave_a_half():
     judge = Judge(observable(instantiate(Tidy)))
     assert not judge.judge(history)
     assert judge.are_harmful([judge.half(history)])
+
+
+class Descent(Spec):
+    height: int = 5
+
+    @request
+    def fall(self) -> None:
+        require(self.height not in (0, 10))
+        self.height -= 1
+
+    @invariant
+    def is_safe(self) -> bool:
+        return self.height != 7
+
+
+def test_a_search_for_harm_expands_no_safe_state_twice(monkeypatch):
+    semantics = observable(instantiate(Descent))
+    search = HarmSearch(SpecSteps(semantics))
+    expanded = []
+    real = semantics.successors
+    monkeypatch.setattr(semantics, "successors", lambda x: expanded.append(x[0]) or real(x))
+    (initial,) = semantics.initial_states()
+    halves = [semantics.assigned(initial, {"height": height}) for height in (3, 5, 9, 9, 4)]
+    assert [search.finds_harm([half]) for half in halves] == [False, False, True, True, False]
+    assert expanded == [3, 2, 1, 0, 5, 4, 9, 8]
 
 
 @pytest.mark.parametrize(("result", "is_right"), [(2, True), (3, False)])
