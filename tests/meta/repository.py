@@ -117,6 +117,7 @@ NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 PROJECTS = (
     "cli/scaffolding/template",
     "benchmarks/projects",
+    "benchmarks/campaigns/counters",
     "benchmarks/first_attempts/specs",
     "tests/checkers/code/conformance/payouts",
     "benchmarks/scheduling/programs",
