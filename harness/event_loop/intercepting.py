@@ -51,6 +51,7 @@ from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
 from .threaded import native, switching, threads
+from .threaded.affinity import affinity_functions
 from .threaded.tracing import untraced
 
 __tracebackhide__ = True  # for pytest
@@ -162,6 +163,7 @@ def _install() -> None:
         uuid.uuid1: _dated_uuid,
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **escapes.process_functions(),
+        **affinity_functions(),
         os.kill: partial(_kill, os.kill),
         signal.raise_signal: escaping("it sends a signal"),
         _thread.start_new_thread: escaping("it starts a thread without `threading`"),

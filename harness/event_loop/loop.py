@@ -230,6 +230,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             yield
         finally:
             here.scheduler = None
+            self.threads.core.release()
 
     # -- between two turns -------------------------------------------------------------------------
 

@@ -48,6 +48,7 @@ from ..scheduler import (
     here,
     unscheduled,
 )
+from .affinity import SharedCore
 from .libraries import Libraries
 from .real_locks import RealLocks
 from .stepwise import Contender, StepwiseOrder
@@ -131,6 +132,7 @@ class ThreadScheduler:
         """Extends a profile function by points around native calls."""
         self.libraries = Libraries(scheduler.chooser.schedule.libraries)
         self.real_locks = RealLocks()
+        self.core = SharedCore()
         is_stepwise = scheduler.chooser.schedule.stepwise
         self.stepwise = StepwiseOrder(scheduler, self.alive.values()) if is_stepwise else None
         self.points = self.streak = 0
@@ -354,6 +356,7 @@ class ScheduledThread(Contender):
         began = _clock()
         used = time.process_time()
         self._is_away = True
+        self.threads.core.share_with(self.real.native_id or 0)
         self._go.release()
         patience = _UNWINDING if self.threads.left_behind else self.threads.patience
         self._is_away = not self._back.acquire(timeout=patience)
