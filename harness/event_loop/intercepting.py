@@ -35,6 +35,7 @@ from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorT
 from typing import Any
 
 from quorate.language.base.sources import file_of_globals
+from quorate.support.stalls import excused
 
 from ..servers.postgres import pool
 from ..user_errors import is_own
@@ -78,7 +79,8 @@ def intercepting() -> Iterator[None]:
     """Intercept until the outermost of these contexts ends. Entering that takes some 50 ms."""
     global _users
     if not _users:
-        _install()
+        with excused():  # It searches the heap, which takes seconds in a large program.
+            _install()
     _users += 1
     try:
         yield
@@ -406,7 +408,8 @@ def _replace_locks() -> None:
 def wrap_all_locks_once() -> None:
     """`wrap_all_locks`, once for each outermost interception."""
     _undo.callback(wrap_all_locks_once.cache_clear)
-    wrap_all_locks()
+    with excused():
+        wrap_all_locks()
 
 
 def wrap_all_locks() -> None:

@@ -5,7 +5,12 @@ import os
 import queue
 import threading
 
-from quorate.harness.event_loop.intercepting import intercepting, wrap_all_locks
+from quorate.harness.event_loop.intercepting import (
+    intercepting,
+    wrap_all_locks,
+    wrap_all_locks_once,
+)
+from quorate.support.stalls import is_excused
 
 
 def test_both_simple_queues_are_as_before():
@@ -39,3 +44,16 @@ def test_an_interception_leaves_nothing_that_the_next_has_to_look_through():
 
     first = holders()
     assert holders() <= first
+
+
+def test_no_search_of_the_heap_counts_as_the_time_of_a_call(monkeypatch):
+    searches = []
+
+    def noting(real):
+        return lambda *objects: searches.append(is_excused()) or real(*objects)
+
+    for name in ("get_objects", "get_referrers"):
+        monkeypatch.setattr(gc, name, noting(getattr(gc, name)))
+    with intercepting():
+        wrap_all_locks_once()
+    assert set(searches) == {True}
