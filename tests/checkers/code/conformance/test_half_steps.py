@@ -188,7 +188,7 @@ class Counts:
 
 @pytest.mark.parametrize(
     ("late", "by_handler"),
-    [("audited", False), *when_deep(("network", False), ("outbox", False), ("paid", True))],
+    [("audited", False), *when_deep(("network", False), ("paid", True))],
 )
 def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, by_handler):
     Path("shop.py").write_text(SHOP.replace("LAST", repr((late, by_handler))))
@@ -196,6 +196,14 @@ def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, b
     ran = quorate("conform", "shop.py", *options)
     named = re.findall(r"`(\w+)`\s+in\s+buy", ran.out)
     assert (ran.status, named) == (0, [late] * (late != "network")), ran.out
+
+
+def test_a_lost_entry_of_an_outbox_fails_if_another_variable_is_the_network(quorate):
+    Path("shop.py").write_text(SHOP.replace("LAST", repr(("outbox", False))))
+    options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", "shop.py", *options)
+    assert ran.status == 1, ran.out
+    assert "`outbox` still lacks True" in " ".join(ran.out.split())
 
 
 STATEMENTS = """
