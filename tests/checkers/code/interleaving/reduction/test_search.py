@@ -1,5 +1,6 @@
 """The runs that `interleave` needs with the reduction, and what it says without it."""
 
+import math
 import sys
 import threading
 import weakref
@@ -7,7 +8,7 @@ from functools import partial
 
 import pytest
 
-from quorate.checkers.code.interleaving import interleave
+from quorate.checkers.code.interleaving import alternation, interleave
 from quorate.checkers.code.interleaving.reduction import enumeration
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.tests.checkers.code.interleaving.threaded import together
@@ -36,8 +37,10 @@ def around_a_lock(threads):
 @pytest.mark.parametrize(
     ("threads", "orders", "lines"), [(4, 24, False), (3, 6, True), *when_deep((5, 120, True))]
 )
-def test_each_order_of_taking_a_lock_is_run_and_few_others(threads, orders, lines):
-    found = search(partial(around_a_lock, threads), lines=lines)
+def test_each_order_of_taking_a_lock_is_run_and_few_others(threads, orders, lines, monkeypatch):
+    if threads > 4:  # The estimate of this search is so high that it would give way to the other.
+        monkeypatch.setattr(alternation, "HEAD_START", math.inf)
+    found = search(partial(around_a_lock, threads), schedules=1200, lines=lines)
     assert found.coverage.is_exhausted
     assert 1 + orders <= found.schedules <= 1 + 2 * orders
 
