@@ -45,46 +45,44 @@ def half_of(
     return state if list(map(tuple, completed)) == list(map(tuple, retried)) else None
 
 
-class HarmSearch:
-    """Searches from halves of steps. Retries soon lead them to the same states, which it keeps."""
+def finds_harm(
+    spec: SpecSteps, halves: Sequence[State], known: dict[State, list[State]] | None = None
+) -> bool:
+    """True if a property fails near one of the states, or the spec cannot go on there.
 
-    def __init__(self, spec: SpecSteps) -> None:
-        self._spec = spec
-        safety = spec.semantics.safety
-        self._of_steps = [name for name, kind in safety.items() if kind is PropertyKind.STEP]
-        self._successors: dict[State, list[State]] = {}
+    Retries soon lead all halves to the same states. So `known` keeps the successors of safe ones.
+    """
+    known = {} if known is None else known
+    if len(known) > _KEPT:
+        known.clear()
+    states = list(dict.fromkeys(halves))
+    seen = {state: state for state in states}
+    for state in islice(states, _ONWARD):
+        targets = known[state] if state in known else _safe_successors(spec, state)
+        if targets is None:
+            return True
+        for target in targets:
+            if target not in seen:
+                seen[target] = target
+                states.append(target)
+        known[state] = [seen[target] for target in targets]  # Equal copies are freed.
+    return False
 
-    def finds_harm(self, halves: Sequence[State]) -> bool:
-        """True if a property fails near one of the states, or the spec cannot go on there."""
-        known = self._successors
-        if len(known) > _KEPT:
-            known.clear()
-        states = list(dict.fromkeys(halves))
-        seen = {state: state for state in states}
-        for state in islice(states, _ONWARD):
-            targets = known[state] if state in known else self._safe_successors(state)
-            if targets is None:
-                return True
-            for target in targets:
-                if target not in seen:
-                    seen[target] = target
-                    states.append(target)
-            known[state] = [seen[target] for target in targets]  # Copies are freed.
-        return False
 
-    def _safe_successors(self, state: State) -> list[State] | None:
-        """None if a property fails in the state or on a step from it, or the spec has a trap."""
-        semantics = self._spec.semantics
-        targets = []
-        try:
-            if not self._spec.is_safe(state):
-                return None
-            for step in semantics.successors(state) if semantics.allowed(state) else ():
-                if isinstance(step.target, Trap):
-                    return None
-                if not all(semantics.holds(name, state, step.target) for name in self._of_steps):
-                    return None
-                targets.append(step.target)
-        except Trapped:
+def _safe_successors(spec: SpecSteps, state: State) -> list[State] | None:
+    """None if a property fails in the state or on a step from it, or the spec has a trap."""
+    semantics = spec.semantics
+    of_steps = [name for name, kind in semantics.safety.items() if kind is PropertyKind.STEP]
+    targets = []
+    try:
+        if not spec.is_safe(state):
             return None
-        return targets
+        for step in semantics.successors(state) if semantics.allowed(state) else ():
+            if isinstance(step.target, Trap):
+                return None
+            if not all(semantics.holds(name, state, step.target) for name in of_steps):
+                return None
+            targets.append(step.target)
+    except Trapped:
+        return None
+    return targets

@@ -16,7 +16,7 @@ from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
 from .explanations import Explanation, OrderSearch
-from .half_steps import HarmSearch, half_of
+from .half_steps import finds_harm, half_of
 from .messages import only_lacks
 from .processes import ProcessFollower
 from .steps import SpecSteps
@@ -67,7 +67,7 @@ class Judge:
     def __init__(self, semantics: ObservableSemantics) -> None:
         self._spec = SpecSteps(semantics)
         _ = semantics.roles  # They may be read from files, which a run would intercept.
-        self._harm = HarmSearch(self._spec)
+        self._harmless: dict[State, list[State]] = {}
         self._followers: dict[frozenset[str], ProcessFollower] = {}
 
     def returns(self, action: str) -> bool:
@@ -152,7 +152,8 @@ class Judge:
     def are_harmful(self, halves: Sequence[History]) -> bool:
         """True if the spec can violate a property after one of these halves of a step."""
         states = [self._half(history) for history in halves]
-        return None in states or self._harm.finds_harm([x for x in states if x is not None])
+        found = [state for state in states if state is not None]
+        return None in states or finds_harm(self._spec, found, self._harmless)
 
     def _of_free_run(self, starts: Iterable[State], run: FreeRun) -> Judgement:
         if run.actions not in self._followers:

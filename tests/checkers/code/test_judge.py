@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from quorate.checkers.code.judge import Judge
-from quorate.checkers.code.judge.half_steps import HarmSearch
+from quorate.checkers.code.judge.half_steps import finds_harm
 from quorate.checkers.code.judge.steps import SpecSteps
 from quorate.harness.history import (
     Answer,
@@ -266,13 +266,14 @@ class Descent(Spec):
 
 def test_a_search_for_harm_expands_no_safe_state_twice(monkeypatch):
     semantics = observable(instantiate(Descent))
-    search = HarmSearch(SpecSteps(semantics))
+    spec = SpecSteps(semantics)
+    known = {}
     expanded = []
     real = semantics.successors
     monkeypatch.setattr(semantics, "successors", lambda x: expanded.append(x[0]) or real(x))
     (initial,) = semantics.initial_states()
     halves = [semantics.assigned(initial, {"height": height}) for height in (3, 5, 9, 9, 4)]
-    assert [search.finds_harm([half]) for half in halves] == [False, False, True, True, False]
+    assert [finds_harm(spec, [half], known) for half in halves] == [False, False, True, True, False]
     assert expanded == [3, 2, 1, 0, 5, 4, 9, 8]
 
 
