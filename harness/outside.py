@@ -15,7 +15,7 @@ from enum import Enum
 from quorate.support.omissions import BaseKind, Omission, OmissionKind
 from quorate.support.stalls import Stack, WorkerStalled, hearing_of_stalls
 
-from .user_errors import is_own, is_quorates, place
+from .user_errors import STAND_INS, is_own, is_quorates, place
 
 _SLOTS = 256  # the number of notes
 _SLOT = 256  # the bytes of each
@@ -162,7 +162,7 @@ def _unscheduled_line(stack: Stack) -> str:
     for file, line in stack:
         if is_own(file):
             return place(file, line)
-        if is_quorates(file):
+        if is_quorates(file) and file not in STAND_INS:
             break
     return ""
 

@@ -25,6 +25,11 @@ _CALLERS = tuple(
     f"{_OURS}/harness/{folder}/" for folder in ("coroutines", "lockstep", "event_loop")
 )
 """Places whose frames only forward an adapter's exceptions."""
+STAND_INS = frozenset(
+    f"{_OURS}/harness/event_loop/{module}.py"
+    for module in ("files", "intercepting", "sqlite_commits", "escapes", "threaded/native")
+)
+"""The files whose functions pass a call of the program on to native code."""
 _PYTHON = f"{sysconfig.get_path('stdlib')}/"
 _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
 """Folders of libraries. The last has the releases that Quorate itself installs."""

@@ -23,7 +23,7 @@ from typing import Any
 
 from .. import outside
 from ..servers.errors import is_disconnect
-from ..user_errors import is_own, place
+from ..user_errors import STAND_INS, is_own, place
 from .databases import SqliteDatabases
 from .drivers.runs import DriverState
 from .faults import FaultTargets
@@ -67,10 +67,6 @@ from .threaded.waking import LoopSleep
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _EAGER = getattr(asyncio, "eager_task_factory", None)
-_FORWARDING = [
-    f"{__package__}.{name}"
-    for name in ("files", "intercepting", "sqlite_commits", "escapes", "threaded.native")
-]
 _call_soon = vars(asyncio.BaseEventLoop)["_call_soon"]
 _SPINNING = 2000  # turns
 _NUMBER = re.compile(r"#\d+|(?<= job) \d+|(?<= thread) \d+")
@@ -621,7 +617,7 @@ def _has_false_descriptor(error: BaseException) -> bool:
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     if not frames or frames[-1].f_globals["__name__"] == SimulatedNetwork.__module__:
         return False
-    frames = [frame for frame in frames if frame.f_globals.get("__name__") not in _FORWARDING]
+    frames = [frame for frame in frames if frame.f_code.co_filename not in STAND_INS]
     values = (value for frame in frames[-3:] for value in frame.f_locals.values())
     return any(type(v) is SimulatedSocket or (type(v) is int and v > FIRST_FD) for v in values)
 
@@ -642,7 +638,7 @@ def _is_time_out(error: BaseException) -> bool:
 def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     lines = list(traceback.walk_tb(error.__traceback__))
     kind = type(error).__name__
-    while lines and lines[-1][0].f_globals.get("__name__") in _FORWARDING:
+    while lines and lines[-1][0].f_code.co_filename in STAND_INS:
         lines.pop()
     causes: list[BaseException] = [error]
     while (cause := causes[-1].__cause__ or causes[-1].__context__) and cause not in causes:
