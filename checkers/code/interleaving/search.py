@@ -69,6 +69,7 @@ _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
+_LONG_RUN = 10  # seconds after which a run is cut off, unless the first took long too
 _SPIN = 0.1  # seconds without a turn after which a run is suspected to spin
 _RECORDING = 2.0  # further seconds for a run whose steps are recorded
 _OTHERS = 200  # seeds with which a smaller failure is looked for
@@ -402,7 +403,7 @@ class _ScheduleSearch:
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
             return self._at_once(first, first.ending)
-        self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
+        self.limit = max(min(self.time_limit / 2, _LONG_RUN), 2, 50 * first.seconds)
         if self.most > 1 and not self.deadline.is_over:
             self._try_reuse()
         start = 1

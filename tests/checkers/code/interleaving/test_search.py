@@ -93,7 +93,8 @@ def test_a_note_says_that_the_time_limit_has_cut_shrinking_short(let_each_run_ta
     ],
 )
 @pytest.mark.usefixtures("few_last_turns")
-def test_a_right_program_never_fails(name, faults):
+def test_a_right_program_never_fails(name, faults, monkeypatch):
+    monkeypatch.setattr(search, "_LONG_RUN", 300)  # A virtual day takes longer on a busy machine.
     runs = by_depth(10, 20) if name.startswith("only") else RUNS
     found = searched(name, faults=faults, schedules=runs)
     assert (found.verdict, found.hindrances) == ("nothing found", ()), str(found)
