@@ -21,6 +21,7 @@ from quorate.harness.servers import leases
 from quorate.support.limits import Deadline
 
 _PLAIN_SECONDS = 5  # of the clock: plain code really sleeps
+_LONGEST_SLEEP = 0.001  # that blocks, since no time-out could end it
 
 
 @dataclass
@@ -85,10 +86,12 @@ def plain_rate(sessions: Sequence[RecordedSession]) -> float:
     deadline = Deadline(_PLAIN_SECONDS)
     began = time.process_time()
     steps = 0
-    for recorded in sessions:
-        if not deadline.is_over:
-            with leases.lease_in_place() if leases.reset_in_place else nullcontext():
-                steps += asyncio.run(_replayed(recorded, deadline))
+    sleep = time.sleep
+    with patch("time.sleep", lambda seconds: sleep(min(seconds, _LONGEST_SLEEP))):
+        for recorded in sessions:
+            if not deadline.is_over:
+                with leases.lease_in_place() if leases.reset_in_place else nullcontext():
+                    steps += asyncio.run(_replayed(recorded, deadline))
     return steps / (time.process_time() - began)
 
 
