@@ -379,7 +379,7 @@ class CampaignWork:
         }
         for note in {(note.kind, note.subject): note for note in notes}.values():
             if note.kind is OmissionKind.STOPPED:
-                self._note_late("crashes inside steps", faults)
+                self._note_late(Work.CRASHES.value, faults)
             elif note.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(note))
             elif note.subject not in met.get(note.kind, ()):
@@ -445,7 +445,7 @@ class CampaignWork:
             self.guard_steps += found.steps
             self.omissions += found.omissions
             if found.is_late:
-                self._note_late("guards", found.steps)
+                self._note_late(part.work.value, found.steps)
             groups = list(found.findings)
             if groups and self.options.strict:
                 self.finding = Finding(stage, about, instance, replace(groups.pop(0), doubt=None))
