@@ -114,10 +114,13 @@ def test_files_have_not_passed_if_their_process_fails_afterwards(suite, tmp_path
 
 
 @pytest.mark.parametrize("ending", ["os._exit(0)", "pytest.exit('enough', returncode=0)"])
-def test_a_process_that_ends_early_has_failed_whatever_its_status(suite, tmp_path, capsys, ending):
+@pytest.mark.parametrize("options", [[], ["-k", "test"]], ids=["plain", "chosen"])
+def test_a_process_that_ends_early_has_failed_whatever_its_status(
+    suite, tmp_path, capsys, ending, options
+):
     leaving = f"import os, pytest\ndef test_first(): {ending}\ndef test_second(): assert 0"
     seconds = suite({"test_a.py": PASSING, "test_b.py": leaving, "test_c.py": PASSING})
-    assert run_jobs(tmp_path, [pytest_job(seconds, [])], tmp_path / "journal") == 1
+    assert run_jobs(tmp_path, [pytest_job(seconds, options)], tmp_path / "journal") == 1
     *_, first, second, totals = capsys.readouterr().out.splitlines()
     assert [first, second] == ["UNFINISHED tests/test_b.py", "UNFINISHED tests/test_c.py"]
     assert "2 unfinished files in " in totals

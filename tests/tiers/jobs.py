@@ -11,7 +11,8 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from dataclasses import dataclass, replace
-from tempfile import TemporaryFile
+from pathlib import Path
+from tempfile import TemporaryDirectory, TemporaryFile
 
 import pytest
 
@@ -111,23 +112,28 @@ def run_jobs(root, jobs, journal, deadline=NO_DEADLINE):
 
 
 def _run(root, job, journal):
-    command = list(job.command)
     if job.is_pytest:
-        command += ["-p", timing.__name__, f"--journal={journal}"]
-    with TemporaryFile("w+", errors="replace") as log:  # a pipe would wake us for every test
-        process = subprocess.Popen(command, cwd=root, stdout=log, stderr=log)
-        _, ending, usage = os.wait4(process.pid, 0)
-        process.returncode = os.waitstatus_to_exitcode(ending)
-        log.seek(0)
-        outcome = Outcome(job, process.returncode, log.read(), usage.ru_utime + usage.ru_stime)
-    if job.is_pytest:
-        return _held_to_journal(journal, outcome)
+        with TemporaryDirectory() as folder:
+            sign = Path(folder, "under-way")
+            plugin = ["-p", timing.__name__, f"--journal={journal}", f"--under-way={sign}"]
+            outcome = _outcome(root, job, plugin)
+            return _held_to_journal(journal, outcome, is_broken_off=sign.exists())
+    outcome = _outcome(root, job, [])
     if outcome.status != -signal.SIGINT:
         _enter(journal, outcome)
     return outcome
 
 
-def _held_to_journal(journal, outcome):
+def _outcome(root, job, options):
+    with TemporaryFile("w+", errors="replace") as log:  # a pipe would wake us for every test
+        process = subprocess.Popen([*job.command, *options], cwd=root, stdout=log, stderr=log)
+        _, ending, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(ending)
+        log.seek(0)
+        return Outcome(job, process.returncode, log.read(), usage.ru_utime + usage.ru_stime)
+
+
+def _held_to_journal(journal, outcome, *, is_broken_off):
     """Find the files that have not run to their end, and refute passes by a later failure."""
     job = outcome.job
     entries = timing.read(journal)
@@ -135,7 +141,8 @@ def _held_to_journal(journal, outcome):
     if outcome.status == pytest.ExitCode.NO_TESTS_COLLECTED and not has_cases:
         outcome = replace(outcome, is_empty=True)
     if missing := tuple(unit for unit in job.units if unit not in entries):
-        return outcome if job.has_options else replace(outcome, unfinished=missing)
+        is_chosen_away = job.has_options and not is_broken_off
+        return outcome if is_chosen_away else replace(outcome, unfinished=missing)
     has_failed_file = not all(entries[unit].has_passed for unit in job.units)
     is_explained = has_failed_file and outcome.status == pytest.ExitCode.TESTS_FAILED
     if outcome.has_failed and not is_explained:

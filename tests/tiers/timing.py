@@ -8,6 +8,7 @@ import json
 import os
 from collections import Counter
 from dataclasses import asdict, dataclass, field
+from pathlib import Path
 from resource import RUSAGE_CHILDREN, RUSAGE_SELF, getrusage
 
 import pytest
@@ -94,11 +95,33 @@ class Timing:
             entry.has_passed = False
 
 
+class UnderWay:
+    """Keeps a file for as long as the tests run. If they are broken off, it stays."""
+
+    def __init__(self, path):
+        self.path = path
+        self.is_broken_off = False
+
+    def pytest_sessionstart(self):
+        self.path.touch()
+
+    def pytest_keyboard_interrupt(self):  # also called for `pytest.exit`
+        self.is_broken_off = True
+
+    def pytest_sessionfinish(self):
+        if not self.is_broken_off:
+            self.path.unlink()
+
+
 def pytest_addoption(parser):
     parser.addoption("--journal", metavar="FILE", help="append the result and time of each file")
+    parser.addoption("--under-way", type=Path, metavar="FILE", help="keep it until the tests end")
 
 
 def pytest_configure(config):
-    journal = config.getoption("--journal")
-    if journal and not hasattr(config, "workerinput"):  # xdist's workers see only some cases
+    if hasattr(config, "workerinput"):  # xdist's workers see only some cases
+        return
+    if journal := config.getoption("--journal"):
         config.pluginmanager.register(Timing(os.path.abspath(journal)))
+    if sign := config.getoption("--under-way"):
+        config.pluginmanager.register(UnderWay(sign))
