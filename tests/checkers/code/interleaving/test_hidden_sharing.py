@@ -164,7 +164,8 @@ def delegated_call():
     ],
 )
 def test_a_change_by_the_interpreter_itself_is_tried_in_both_orders(program):
-    assert "AssertionError" in search(program).reason
+    found = search(program)
+    assert "AssertionError" in found.reason, str(found)
 
 
 def shared_generator(orders):
