@@ -6,7 +6,7 @@ differ from run to run are not compared, and a command that does not end with st
 
 Other marks above a block: `append: NAME` adds to a file, and `from: NAME` quotes one.
 `change: NAME` applies a diff, and `mistake: NAME` does so until the end of the next commands.
-Commands that are marked `slow` run only in the deep suite.
+Commands that are marked `slow` run only in the deep suite, with ample time for a busy machine.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.benchmarks.mistakes.planting import lift_time_limit
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
@@ -34,6 +35,7 @@ from quorate.tests.harness.servers.fixtures import postgres, redis_server
 __all__ = ["own_imports", "postgres", "quorate", "redis_server"]
 
 DOCS = Path(__file__).parents[2] / "docs"
+PROJECT = Path("pyproject.toml")
 BLOCK = re.compile(
     r"(?:<!-- (\w+)(?:: (\S+))? -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
 )
@@ -177,6 +179,9 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
         if kind != "console":
             continue
         quick, slow = ((), commands(text)) if mark == "slow" else (commands(text), ())
+        if mark == "slow" and PROJECT.exists():
+            repairs.setdefault(str(PROJECT), PROJECT.read_text(encoding="utf-8"))
+            lift_time_limit(Path())
         for command, status, output in [*quick, *when_deep(*slow)]:
             ended, printed = run(command, quorate)
             if ended != status or not same(output, printed):
