@@ -6,6 +6,7 @@ everything on to a callback, and the command line has one that writes to the ter
 
 from __future__ import annotations
 
+import mmap
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
@@ -38,6 +39,24 @@ class ProgressMeter:
 
     def tell(self, text: str) -> None:
         """Report something that stays true, such as a finding on the way."""
+
+
+class SharedMeter(ProgressMeter):
+    """Keeps the status in memory that is shared with the processes that are forked later."""
+
+    _SIZE = 256  # bytes
+
+    def __init__(self) -> None:
+        self._memory = mmap.mmap(-1, self._SIZE)
+
+    def say(self, text: str) -> None:
+        """See `ProgressMeter`."""
+        self._memory[:] = text.encode(errors="replace").ljust(self._SIZE, b"\0")[: self._SIZE]
+
+    @property
+    def status(self) -> str:
+        """The last one that any of the processes has reported."""
+        return self._memory[:].rstrip(b"\0").decode(errors="ignore")
 
 
 class Observer:

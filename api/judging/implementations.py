@@ -46,7 +46,7 @@ from ..catalog.model import Model
 from ..catalog.named_code import replay_command
 from ..catalog.registry import from_manifest
 from ..catalog.settings import resolve_settings
-from ..observer import running_user_code
+from ..observer import SharedMeter, running_user_code
 from ..running import conform, replay
 from ..running.campaign_verdict import decisive, differs, further_details, summary
 from ..running.causes import DivergenceCause, cause_of
@@ -92,6 +92,8 @@ class ConformanceJob:
     is_saved: bool = False
     """True for a `trace` that an earlier run has left, which `entry` only names."""
     strict: bool = False
+    meter: SharedMeter | None = None
+    """Receives the progress of a campaign that runs on this machine."""
 
     @property
     def engine(self) -> str:
@@ -205,7 +207,11 @@ def _of_nodes(
             seconds = limits.time_limit or conform.SECONDS
             return judge.replay(case.trace, _said(case.entry, case.code), seconds, trace_dir)
         asked = conform.ConformRequest(
-            case.code.name, code_time=limits.time_limit or 0, seed=case.seed, stages=case.stages
+            case.code.name,
+            code_time=limits.time_limit or 0,
+            seed=case.seed,
+            stages=case.stages,
+            meter=case.meter,
         )
         return judge.campaign(asked, trace_dir)
 
@@ -320,6 +326,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         listed=True,
         cores=case.cores,
         strict=case.strict,
+        meter=case.meter,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
     listed_as = case.entry.name

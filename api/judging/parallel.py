@@ -66,14 +66,16 @@ def judge_all(
     trace_dir: Path = DEFAULT_TRACE_DIR,
     cache: bool = True,
     cluster: ProcessPool | None = None,
+    on_wait: Callable[[], None] = lambda: None,
 ) -> Iterator[JobResult]:
     """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
-    raised, and it stops all workers.
+    raised, and it stops all workers. Without a cluster, `on_wait` is called while they run.
     """
     waiting = list(cases)
-    run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), cluster)
+    pool = cluster or ProcessPool(workers, on_wait=on_wait)
+    run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), pool)
     if cache:
         groups = _by_manifest(waiting)
         waiting = []
@@ -208,13 +210,13 @@ class _JobScheduler:
         budget: CiLimits,
         workers: int,
         folders: Mapping[Path, Path],
-        cluster: ProcessPool | None = None,
+        pool: ProcessPool,
     ) -> None:
         self._budget = budget
         self._folders = folders
         each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
         self._pool = replace(
-            cluster or ProcessPool(workers),
+            pool,
             capture=True,
             time_limit=lambda parcel: each * len(parcel.cases),
             deadline=Deadline(budget.total),

@@ -26,7 +26,7 @@ from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..catalog.projects import is_strict
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
-from ..observer import notify, progress_meter
+from ..observer import SharedMeter, notify, progress_meter
 from ..running.conform import ENGINE
 from ..running.saving import say_unsaved
 from .implementations import REPLAY, ConformanceJob, code_cases
@@ -136,6 +136,7 @@ def judge_implementations(
             seed=configuration.seed,
             cores=cores,
             strict=is_strict(case.manifest, configuration),
+            meter=SharedMeter() if cluster is None and case.trace is None else None,
         )
         for case in cases
         if case not in elsewhere
@@ -188,9 +189,17 @@ def _judged(
     cluster: ProcessPool | None,
 ) -> list[JobResult]:
     found: dict[tuple[str, ...], JobResult] = {}
+    said = ""
+
+    def tell() -> None:
+        nonlocal said
+        if (status := _progress(cases, found)) != said:
+            said = status
+            progress.say(status)
+
     with progress_meter(quiet=quiet) as progress:
         try:
-            progress.say(_progress(cases, found))
+            tell()
             for result in judge_all(
                 cases,
                 budget=budget,
@@ -198,10 +207,11 @@ def _judged(
                 trace_dir=Path(configuration.trace_dir),
                 cache=cache,
                 cluster=cluster,
+                on_wait=tell,
             ):
                 key = _key(result.model, result.instance, result.engine, result.implementation)
                 found[key] = result
-                progress.say(_progress(cases, found))
+                tell()
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
     for problem in dict.fromkeys(result.unsaved for result in found.values()):
@@ -214,7 +224,9 @@ def _progress(cases: Sequence[AnyCase], found: Mapping[tuple[str, ...], JobResul
     left = (case for case in cases if _key_of(case) not in found)
     now = min(left, key=lambda case: case.engine == REPLAY, default=None)
     if isinstance(now, ConformanceJob):
-        return f"testing {now.code.name} against {now.manifest.name}"
+        testing = f"testing {now.code.name} against {now.manifest.name}"
+        status = now.meter.status if now.meter else ""
+        return f"{testing}, {status}" if status else testing
     done = f"{len(found):,} of {counted(len(cases), 'instance')} done"
     return f"checking {now.name}, {done}" if now else "collecting the results"
 

@@ -70,7 +70,7 @@ def saved_cases(
         for case in passed:
             is_known = about.engine == ENGINE and (case.manifest.name, case.code.name) in lacking
             if not is_known and _is_of(case.manifest, about, path):
-                yield replace(case, entry=entry, trace=path, is_saved=True)
+                yield replace(case, entry=entry, trace=path, is_saved=True, meter=None)
 
 
 def saved_results(

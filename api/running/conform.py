@@ -96,6 +96,8 @@ class ConformRequest:
     code_time: float | None = None
     """The project's time for a campaign, which applies without a `time_limit`. 0 is no limit."""
     fail_fast: bool = False
+    meter: ProgressMeter | None = None
+    """Receives the progress in place of the observer."""
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
@@ -305,7 +307,7 @@ def run(
     clock = Deadline()
     if asked.strict is None:
         asked = replace(asked, strict=is_strict(model))
-    with progress_meter(quiet=quiet) as progress:
+    with asked.meter or progress_meter(quiet=quiet) as progress:
         chosen, found = past_finally(
             model, settings, lambda variant: _campaign(variant, settings, asked, progress)
         )

@@ -67,7 +67,7 @@ def run(
     runs = asked.runs or next(filter(None, listed), RUNS)
     total = NodeResult()
     testers: list[NodeTester] = []
-    with progress_meter(quiet=quiet) as progress, running_user_code():
+    with asked.meter or progress_meter(quiet=quiet) as progress, running_user_code():
 
         def tell(result: NodeResult) -> None:
             failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])

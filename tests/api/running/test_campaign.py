@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import time
 from pathlib import Path
 from uuid import uuid4
 
@@ -15,8 +16,10 @@ from quorate.checkers.code.conformance.overlap.crashes import CrashTester
 from quorate.checkers.code.conformance.overlap.running import OverlapTester
 from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
 from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.checkers.code.conformance.turns import Turns
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
+from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -444,11 +447,32 @@ def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch)
     monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
     put("clearing", "many")
     assert quorate("ci", "--workers", 1).status == 0
-    assert [one for one in lines if "shelf" in one] == [
+    assert [one for one in lines if "shelf" in one][:3] == [
         "checking shelf/clearing, 0 of 2 instances done",
         "checking shelf/many, 1 of 2 instances done",
         "testing code against shelf",
     ]
+
+
+def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, monkeypatch):
+    def tell(turns, detail=""):
+        told(turns, detail)
+        while not Path("shown").exists():  # The worker waits for the process that shows it.
+            time.sleep(0.01)
+            assert not patience.is_over
+
+    def say(_, text):
+        if "% done" in text and not Path("shown").exists():
+            Path("shown").write_text(text)
+
+    told = Turns.tell
+    patience = Deadline(100)
+    monkeypatch.setattr(Turns, "tell", tell)
+    monkeypatch.setattr(ProgressDisplay, "say", say)
+    put("clearing")
+    assert quorate("ci", "--workers", 1).status == 0
+    line = r"testing code against shelf, transitions: \d+% done, at most \d+ s left"
+    assert re.fullmatch(line, Path("shown").read_text())
 
 
 def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
