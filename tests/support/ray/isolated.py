@@ -214,11 +214,14 @@ class _Server:
 # In the namespace
 
 _inside = {}
+# By default, Ray's workers yield to all other processes, and would starve beside other tests.
+_PRIORITY = {"RAY_worker_niceness": "0"}
 
 
 @contextlib.contextmanager
 def _node(address, environment):
-    settings = {**local.confined(Path(tempfile.mkdtemp())), **_inside["token"], **environment}
+    confined = local.confined(Path(tempfile.mkdtemp()))
+    settings = {**confined, **_inside["token"], **_PRIORITY, **environment}
     command = [sys.executable, "-P", "-c", _NODE, address]
     with subprocess.Popen(command, env=settings, stdout=subprocess.PIPE, text=True) as process:
         try:
@@ -235,7 +238,7 @@ def _two_nodes():
     os.environ.update(token)
     # A killed node is noticed within a second. A slow one still has ten for each answer.
     health = {"RAY_health_check_initial_delay_ms": "100", "RAY_health_check_period_ms": "200"}
-    head = {**token, **health, "RAY_OVERRIDE_RESOURCES": '{"CPU": 2}'}
+    head = {**token, **health, **_PRIORITY, "RAY_OVERRIDE_RESOURCES": '{"CPU": 2}'}
     with local.started(head) as address, _node(address, {}):
         _inside.update(address=address, private=tempfile.mkdtemp())
         system = ctypes.CDLL(None)
