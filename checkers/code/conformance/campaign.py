@@ -114,11 +114,7 @@ class _Campaign(CampaignWork):
         """True if a failure may stem from sessions in several workers that share a file."""
         result = found.conformance
         options = self.options
-        if options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
-            return False
-        if self.deadline.is_over or self.was_interrupted:
-            return False
-        if any(tester.ended is StopReason.INTERRUPTED for tester in self.testers):
+        if not self._can_run_again_alone():
             return False
         if not result.groups or result.groups[0].race is not None:
             return bool(self.reasons) and not result.groups  # A search repeats its own failures.
@@ -133,6 +129,13 @@ class _Campaign(CampaignWork):
             runs = [SpecRun(trace.states, trace.labels)]
             return code.failure(found.instance, trace.meta.parameters, runs) is None
         return False
+
+    def _can_run_again_alone(self) -> bool:
+        if self.options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
+            return False
+        if self.deadline.is_over or self.was_interrupted:
+            return False
+        return not any(tester.ended is StopReason.INTERRUPTED for tester in self.testers)
 
     def _run(self) -> None:
         """Give each part its turns. Time that is left goes to the work that was cut short."""
@@ -149,19 +152,27 @@ class _Campaign(CampaignWork):
         self._note_crashes()
         if self.are_overlaps_late:
             self._note_late(Work.OVERLAPS.value, sum(x.search.schedules for x in self.overlaps))
+        self._resume_transitions()
+        if not (self.reasons and self._can_run_again_alone()):
+            for task in self.turns.final:
+                self._take_turn(task, [])
+
+    def _resume_transitions(self) -> None:
+        """Use the spare time. The transitions that the verdict needs may take all that is left."""
         self.turns.current = self.turns.tasks[0]
         for tester in sorted(self.testers, key=lambda tester: tester is not self._needed):
-            is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
+            deadline = self.deadline if tester is self._needed else self.turns.spare
+            is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not deadline.is_over
             if is_open and tester.ended is StopReason.LATE:
                 with strict_awaiting(self.adapter):
-                    tester.drive(self.deadline)
+                    tester.drive(deadline)
 
     def _first_turns(self) -> list[Task]:
         """Begin the later parts, up to one with a failure. Return the unfinished ones before it.
 
         The searches in larger instances begin no stage, so they wait for all that has paused.
         """
-        tasks = self.turns.tasks
+        tasks = [task for task in self.turns.tasks if not task.part.is_final]
         waiting = [] if tasks[0].is_done else [tasks[0]]
         for at, task in enumerate(tasks[1:], 1):
             if not (waiting and task.part.is_in_larger):

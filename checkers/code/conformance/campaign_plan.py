@@ -45,6 +45,11 @@ class Part:
     is_in_larger: bool = False
     """True if it begins in the states that the runs in larger instances have reached."""
 
+    @property
+    def is_final(self) -> bool:
+        """True if no other work may follow it. A forbidden step may hang, or keep a global lock."""
+        return self.work is Work.GUARDS
+
 
 TRANSITIONS = Part(Work.TRANSITIONS, weight=4)
 """The first part of every campaign. Its runs show which resources the code uses."""
@@ -95,7 +100,7 @@ class CampaignPlan:
         if has_larger:
             yield Part(Work.LARGER, weight=3)
             yield from (in_larger for _, in_larger in searches)
-        if CampaignStage.GUARDS in chosen:  # It is last, since a forbidden step may hang.
+        if CampaignStage.GUARDS in chosen:
             usual = GUARD_STEPS // 10 if self.is_rationed else GUARD_STEPS
             yield Part(Work.GUARDS, weight=2, amount=self.counts.guard_steps or usual)
 

@@ -323,7 +323,7 @@ class CampaignWork:
     def _resume_crashes(self) -> Steps:
         """Use the spare time, or half of it if transitions need some too."""
         is_shared = any(tester.ended is StopReason.LATE for tester in self.testers)
-        self.turns.deadline = Deadline(self.deadline.remaining / (2 if is_shared else 1))
+        self.turns.deadline = Deadline(self.turns.spare.remaining / (2 if is_shared else 1))
         for search in self.crash_searches:
             if search.is_late and not (self.finding or self.turns.deadline.is_over):
                 search.tester.resume()
@@ -426,20 +426,14 @@ class CampaignWork:
 
         stage = CampaignStage.GUARDS
         left = part.amount
-        may_pause = self.turns.share < 1
-        ends_early = self.options.strict and self.plan.fail_fast
         claims = None if self.family is None else self.family.properties
         for (about, instance, _), parts in self._divided(self._starts(part)):
             steps = left // parts
-            test = partial(check_guards, about.graph, self.adapter, self.options, claims, steps)
+            deadline = Deadline(self._seconds(parts))
             with surviving_exits():
-                found = test(Deadline(self._seconds(parts)), pauses=may_pause or ends_early)
-            if found.resume is not None and not (ends_early and found.findings):
-                if may_pause:
-                    may_pause = False
-                    yield False
-                with surviving_exits():
-                    found = found.resume(Deadline(self._seconds(parts)))
+                found = check_guards(
+                    about.graph, self.adapter, self.options, claims, steps, deadline
+                )
             left -= min(found.steps, steps)
             self.guards += found.guards
             self.guard_steps += found.steps
@@ -453,6 +447,7 @@ class CampaignWork:
             self.tolerated += [x for x in groups if x.guard and x.guard.names not in known]
         if self.guard_steps:
             self.omissions += self._unused_assumptions()
+        yield from ()
 
     def _unused_assumptions(self) -> list[Omission]:
         used = {guard.name for guard in self.guards if guard.verdict is GuardVerdict.ASSUMED}

@@ -1,12 +1,13 @@
 """Divides the time of a campaign among its parts, and tells how far it has come.
 
 A part has up to two turns. In the first, it pauses once it has used a share of its time, so that
-all stages begin early. In the second, it goes on where it paused.
+all stages begin early. In the second, it goes on where it paused. A final part has one turn after
+all those, and they leave time for it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from quorate.support.limits import NO_DEADLINE, Deadline
@@ -46,18 +47,29 @@ class Turns:
         self.share = 1.0
         self._whole = whole
         self._say = say
-        self._least = whole.remaining / _weight(tasks) / 2  # for each weight, if others overrun
+        self._usual = whole.remaining / _weight(tasks)  # for each weight; half if others overrun
 
     @property
     def unfinished(self) -> list[Task]:
-        """The tasks that have paused or not begun, in order."""
-        return [task for task in self.tasks if not task.is_done]
+        """The tasks that have paused or not begun, in order, without the final ones."""
+        return [task for task in self.tasks if not (task.is_done or task.part.is_final)]
+
+    @property
+    def final(self) -> list[Task]:
+        """The final tasks that have not run."""
+        return [task for task in self.tasks if task.part.is_final and not task.is_done]
+
+    @property
+    def spare(self) -> Deadline:
+        """The end of the time that the final tasks do not need."""
+        kept = self._usual * _weight(self.final) if self._whole.seconds else 0
+        return Deadline(self._whole.remaining - kept)
 
     def take(self, task: Task, later: Sequence[Task], *, may_pause: bool) -> None:
-        """Give a task its turn, and leave time for the `later` ones."""
-        each = self._whole.remaining / _weight([task, *later])
+        """Give a task its turn, and leave time for the `later` and the final ones."""
+        each = self._whole.remaining / _weight({task, *later, *self.final})
         self.current = task
-        self.deadline = Deadline(task.part.weight * max(each, self._least))
+        self.deadline = Deadline(task.part.weight * max(each, self._usual / 2))
         is_alone = self.unfinished == [task]
         self.share = FIRST_SHARE if may_pause and self._whole.seconds and not is_alone else 1.0
         self.tell()
@@ -72,10 +84,10 @@ class Turns:
 
     def tell(self, detail: str = "") -> None:
         """Report the stage, the share of the campaign that is done, and the time that is left."""
-        left = sum(task.part.weight * (1 - task.fraction) for task in self.unfinished)
+        left = sum(task.part.weight * (1 - task.fraction) for task in self.unfinished + self.final)
         stage = self.current.part.work.stage.value
         self._say(progress_line(stage, 1 - left / _weight(self.tasks), self._whole, detail))
 
 
-def _weight(tasks: Sequence[Task]) -> float:
+def _weight(tasks: Collection[Task]) -> float:
     return sum(task.part.weight for task in tasks)

@@ -1,4 +1,4 @@
-"""Every stage of a campaign begins early, and its pauses change neither its work nor its result."""
+"""The stages of a campaign begin early, and pauses change neither their work nor the result."""
 
 from __future__ import annotations
 
@@ -28,6 +28,22 @@ RIGHT = CASHIER.replace("            await asyncio.sleep(0.001)\n", "").replace(
     "        if", "        await asyncio.sleep(0.001)\n        if"
 )
 FORGETS = RIGHT.replace('self.disk["till"].append(coin)', 'self.disk["till"] = [coin]')
+KEEPS_ITS_LOCK = """
+import asyncio, threading
+
+LOCK = threading.Lock()
+
+class Cashier:
+    def __init__(self, disk):
+        self.disk = disk
+
+    async def pay(self, coin):
+        await asyncio.sleep(0.001)
+        assert LOCK.acquire(blocking=False)
+        self.disk["purse"].remove(coin)
+        self.disk["till"].append(coin)
+        LOCK.release()
+"""
 COUNTED = """
         from quorate.support import limits
         limits.time.advance(1)
@@ -86,12 +102,12 @@ def test_pauses_change_nothing(quorate, till, monkeypatch, manual_clock, store, 
     monkeypatch.setattr(turns, "FIRST_SHARE", 1e-9)
     assert outcome(conform(quorate, *words)) == outcome(whole)
     if stage is None:
-        assert paused == dict.fromkeys(STAGES, 1)
-        # The guards begin one session anew, and the overlaps have judged a case of their own.
+        assert paused == {**dict.fromkeys(STAGES, 1), "guards": 0}
+        # The overlaps have judged a case of their own.
         assert 0 <= manual_clock.sessions.value - 2 * sessions <= 2 * workers
 
 
-def test_every_stage_begins_in_the_first_half_of_a_short_campaign(till):
+def test_a_short_campaign_keeps_time_for_the_guards_and_begins_the_rest_early(till):
     till(RIGHT)
     heard = []
     result = api.conform("shelf", workers=1, time_limit=80, progress=heard.append)
@@ -100,6 +116,7 @@ def test_every_stage_begins_in_the_first_half_of_a_short_campaign(till):
     left_at_start = {stage: int(left) for stage, _, left in reversed(lines)}
     assert result.evidence.result.is_cut_short
     assert sorted(left_at_start) == sorted(STAGES)
+    assert left_at_start.pop("guards") > 5
     assert min(left_at_start.values()) > 40
     assert int(lines[-1][1]) > int(lines[0][1]) == 0
 
@@ -113,3 +130,12 @@ def test_fail_fast_ends_a_search_within_steps(quorate, till, manual_clock, store
     found = conform(quorate, *words, "--fail-fast")
     assert (found["verdict"], found["stage"]) == ("diverged", whole["stage"])
     assert manual_clock.sessions.value < 2 * sessions
+
+
+@pytest.mark.parametrize("seconds", [100_000, *when_deep(80), 30])
+def test_no_stage_meets_a_lock_that_a_forbidden_step_has_kept(quorate, till, monkeypatch, seconds):
+    till(KEEPS_ITS_LOCK)
+    monkeypatch.setattr(turns, "FIRST_SHARE", 1e-9)
+    found = conform(quorate, "--workers", 1, "--time-limit", seconds)
+    assert (found["verdict"], found["groups"]) == ("conforms", [])
+    assert "guards" in found["stages"]

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate.language.guards import Guard
-from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 
 from ..result import DivergenceGroup
@@ -19,17 +18,13 @@ from .needed import GuardNeeds
 
 @dataclass(frozen=True)
 class GuardCoverage:
-    """The guards of an instance, the findings, and what was left out. `steps` is the cost.
-
-    A test that has paused can `resume` with a new deadline. Its result replaces this one.
-    """
+    """The guards of an instance, the findings, and what was left out. `steps` is the cost."""
 
     guards: tuple[TestedGuard, ...] = ()
     findings: tuple[DivergenceGroup, ...] = ()
     omissions: tuple[Omission, ...] = ()
     steps: int = 0
     is_late: bool = False
-    resume: Callable[[Deadline], GuardCoverage] | None = None
 
 
 class GuardRecord:

@@ -13,8 +13,6 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
-from functools import partial
 from itertools import chain, zip_longest
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
@@ -59,13 +57,8 @@ def check_guards(
     claims: Collection[str] | None,
     steps: int,
     deadline: Deadline,
-    *,
-    pauses: bool = False,
 ) -> GuardCoverage:
-    """Test the guards for some claims, or all, in about so many steps. Raises KeyboardInterrupt.
-
-    It `pauses` after the counterexamples of the needed guards.
-    """
+    """Test the guards for some claims, or all, in about so many steps. Raises KeyboardInterrupt."""
     if not len(explored.initial):
         return GuardCoverage()
     instance = explored.instance
@@ -82,12 +75,10 @@ def check_guards(
     record = GuardRecord(graph, needs)
     done = StepCount(steps)
     tester = _GuardTester(graph, record, states, adapter, options, done)
-    if not pauses:
-        return tester.tested([*tester.first_phases, *tester.later_phases], deadline)
-    found = tester.tested(tester.first_phases, deadline)
-    if tester.has_given_up:
-        return found
-    return replace(found, resume=partial(tester.tested, tester.later_phases))
+    # The record is a new one, since a forbidden step may well block.
+    with outside.recording(), strict_awaiting(adapter):
+        tester.drive(deadline)
+    return record.coverage(done.steps)
 
 
 class _GuardTester:
@@ -111,24 +102,17 @@ class _GuardTester:
         self._unneeded = record.needs.unneeded
         self._blocking: set[str] = set()
         self._rounds = 0
-        self._paused: GuardDriver | None = None
-        self.has_given_up = False
-        self.first_phases: list[_Phase] = [self._lead_to_needed]
-        self.later_phases: list[_Phase] = [
-            self._ask_in_design,
-            self._lead_on,
-            self._ask_outside,
-            self._go_on_after_refusals,
-        ]
 
-    def tested(self, phases: Sequence[_Phase], deadline: Deadline) -> GuardCoverage:
-        """Go through some phases, and sum up all so far."""
-        # The record is a new one, since a forbidden step may well block.
-        with outside.recording(), strict_awaiting(self._adapter):
-            self._drive(phases, deadline)
-        return self._record.coverage(self._done.steps)
+    def _phases(self) -> Iterator[_Phase]:
+        yield self._lead_to_needed
+        if self._options.strict and self._options.fail_fast and self._record.missing:
+            return
+        yield self._ask_in_design
+        yield self._lead_on
+        yield self._ask_outside
+        yield self._go_on_after_refusals
 
-    def _drive(self, phases: Sequence[_Phase], deadline: Deadline) -> None:
+    def drive(self, deadline: Deadline) -> None:
         """Ask the code. An action whose call does not return is not asked for again."""
         patience = self._options.step_limit
         for _ in range(_HANGS):
@@ -140,12 +124,9 @@ class _GuardTester:
                 patience,
                 self._done,
             )
-            if self._paused is not None:
-                driver.visible |= self._paused.visible
-                driver.aftereffects |= self._paused.aftereffects
             ended = run_with_timeouts(
                 driver,
-                phases,
+                self._phases(),
                 call_limit=call_limit(patience, self._adapter, self._instance.processes),
                 idle_limit=patience,
                 deadline=deadline,
@@ -159,12 +140,9 @@ class _GuardTester:
                 raise KeyboardInterrupt
             self._record.is_late |= ended is StopReason.LATE
             if ended is not StopReason.STUCK:
-                self._paused = driver
-                self.has_given_up = ended is StopReason.LATE
                 return
             self._note_hang(driver, f"did not return within {counted(patience, 'second')}")
         self._record.is_sample = True
-        self.has_given_up = True
 
     def _note_hang(self, driver: GuardDriver, what: str) -> None:
         steps = [*driver.path, *filter(None, [driver.asked])]
