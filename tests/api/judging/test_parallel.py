@@ -12,6 +12,7 @@ from quorate.api.judging import parallel
 from quorate.api.judging.parallel import CiLimits, judge_all
 from quorate.api.judging.specs import SpecCheckJob, cases_of
 from quorate.reports.judged import CiVerdict, JobResult
+from quorate.support.processes import ProcessPool
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 
@@ -119,5 +120,6 @@ def test_a_process_has_the_time_of_all_its_cases(
 
     monkeypatch.setattr(parallel, "_PATIENCE", 0.0)
     (one, _) = cases(tmp_path)
-    run = parallel._JobScheduler(CiLimits(seconds=0.25), 2, {one.manifest.path: tmp_path})
+    folders = {one.manifest.path: tmp_path}
+    run = parallel._JobScheduler(CiLimits(seconds=0.25), 2, folders, ProcessPool(2))
     assert [run._pool.time_limit(run._parcel((one,) * n)) for n in (1, 12)] == [0.5, 6.0]
