@@ -12,6 +12,7 @@ import pytest
 from quorate.checkers.specs.explorer import check, explore
 from quorate.checkers.specs.explorer.bfs import search as bfs
 from quorate.checkers.specs.explorer.narrowing import widths
+from quorate.checkers.specs.explorer.narrowing.remembering import RememberedRoom
 from quorate.language import (
     Instance,
     Map,
@@ -63,6 +64,8 @@ def widenings(search, monkeypatch):
         patch.setattr(widths, "_roomy", exact)
         patch.setattr(widths, "_is_few_bits", lambda _: False)
         patch.setattr(bfs, "_QUANTUM", 1)
+        # Later searches would begin in these widths, and choose other runs of equal length.
+        patch.setattr(RememberedRoom, "keep", lambda *_: None)
         attempt = check._Attempts._attempt
 
         def first(self):
