@@ -6,7 +6,7 @@ import contextlib
 import dataclasses
 import dis
 from collections import deque
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from pathlib import Path
 from types import FrameType
@@ -106,6 +106,8 @@ class SpecMachine(PropertyEvaluator):
         self._deadline: Deadline | None = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
+        self._bindings: dict[tuple[str, Hashable], list[Binding]] = {}
+        """For the action and the parameters of a label, the immutable arguments behind it."""
         self._calls: dict[tuple[ActionRule, Binding], _Call] = {}
         self._always: dict[ActionRule, tuple[_Call, ...]] = {}
         self._edited = lru_cache(maxsize=1 << 17)(self.objects.store.edited)
@@ -373,7 +375,10 @@ class SpecMachine(PropertyEvaluator):
         self.on_end = note
         try:
             with self.entered():
-                self.labelled(state, label)
+                for known in [*self._bindings.get((label.action, label.parameters), ())]:
+                    self.taken(self.rules.actions[label.action], state, known)
+                if not found:  # Finding all arguments in a state takes many runs of the action.
+                    self.labelled(state, label)
         finally:
             self.on_end = None
         return found
@@ -508,8 +513,11 @@ class SpecMachine(PropertyEvaluator):
         if label is None:
             values = (self.objects.value(argument, state) for argument in binding)
             label = Label(rule.name, rule.kind, tuple(zip(rule.parameters, values, strict=True)))
-            if not any(argument.linked for argument in binding):
-                self._labels[rule, binding] = label
+            if any(argument.linked for argument in binding):
+                return label
+            self._labels[rule, binding] = label
+            if all(argument.fixed for argument in binding):
+                self._bindings.setdefault((rule.name, label.parameters), []).append(binding)
         return label
 
     def _attempt(
