@@ -92,7 +92,7 @@ class _StartStates(NamedTuple):
 
     about: ExploredInstance
     instance: Instance
-    states: SpecGraph | SampledStates
+    states: SampledStates
 
 
 @dataclass
@@ -123,6 +123,7 @@ class CampaignWork:
     finding: Finding | None = None
     larger: LargerCoverage | None = None
     agreed: Sequence[AgreedRuns] = ()
+    small_starts: dict[SpecGraph, _StartStates] = field(default_factory=dict)
     larger_starts: list[_StartStates] = field(default_factory=list)
     crash_searches: list[_CrashSearch] = field(default_factory=list)
     tears: int = 0  # of the stage `larger` alone
@@ -177,9 +178,18 @@ class CampaignWork:
         if part.work is Work.CRASHES:
             cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
             testers = [tester for tester in testers if cancels or _crashes_in(tester)]
-        elif part.work is not Work.GUARDS:
+        else:
             testers = [tester for tester in testers if tester.done.failures] or testers
-        return [_StartStates(tester.explored, tester.instance, tester.spec) for tester in testers]
+        return list(map(self._in_small, testers))
+
+    def _in_small(self, tester: TransitionTester) -> _StartStates:
+        """A sample of the states of a graph. All parts share it, with the steps that it knows."""
+        from .overlap.states import GraphStates
+
+        if tester.spec not in self.small_starts:
+            states = GraphStates(tester.spec, self.options.seed)
+            self.small_starts[tester.spec] = _StartStates(tester.explored, tester.instance, states)
+        return self.small_starts[tester.spec]
 
     def _in_larger(self) -> list[_StartStates]:
         """The larger instances in which the code has agreed with random runs."""
@@ -427,7 +437,8 @@ class CampaignWork:
         stage = CampaignStage.GUARDS
         left = part.amount
         claims = None if self.family is None else self.family.properties
-        for (about, instance, _), parts in self._divided(self._starts(part)):
+        for tester, parts in self._divided(self.testers):
+            about = tester.explored
             steps = left // parts
             deadline = Deadline(self._seconds(parts))
             with surviving_exits():
@@ -442,7 +453,8 @@ class CampaignWork:
                 self._note_late(part.work.value, found.steps)
             groups = list(found.findings)
             if groups and self.options.strict:
-                self.finding = Finding(stage, about, instance, replace(groups.pop(0), doubt=None))
+                first = replace(groups.pop(0), doubt=None)
+                self.finding = Finding(stage, about, tester.instance, first)
             known = [group.guard.names for group in self.tolerated if group.guard]
             self.tolerated += [x for x in groups if x.guard and x.guard.names not in known]
         if self.guard_steps:

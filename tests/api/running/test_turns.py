@@ -11,6 +11,7 @@ import pytest
 
 from quorate import api
 from quorate.checkers.code.conformance import turns
+from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
 from quorate.tests.api.running.test_campaign import (
     CASHIER,
     RACING,
@@ -105,6 +106,28 @@ def test_pauses_change_nothing(quorate, till, monkeypatch, manual_clock, store, 
         assert paused == {**dict.fromkeys(STAGES, 1), "guards": 0}
         # The overlaps have judged a case of their own.
         assert 0 <= manual_clock.sessions.value - 2 * sessions <= 2 * workers
+
+
+def test_a_search_that_has_paused_does_not_sample_its_cases_again(quorate, till, monkeypatch):
+    samples = Counter()
+
+    def count(name):
+        sample = getattr(OverlapSampler, name)
+
+        def counted(self):
+            samples[name, self._states] += 1
+            return sample(self)
+
+        monkeypatch.setattr(OverlapSampler, name, counted)
+
+    till(RIGHT)
+    count("_pairs")
+    count("_crashes")
+    monkeypatch.setattr(turns, "FIRST_SHARE", 1e-9)
+    conform(quorate, "--workers", 1, "--time-limit", 100_000)
+    paired = {states for name, states in samples if name == "_pairs"}
+    assert set(samples.values()) == {1}
+    assert paired == {states for name, states in samples if name == "_crashes"} != set()
 
 
 def test_a_short_campaign_keeps_time_for_the_guards_and_begins_the_rest_early(till):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import lru_cache, partial
 from itertools import count
 from typing import NamedTuple
 
@@ -96,6 +96,10 @@ class CrashTester(CaseRunner):
     _waiting: list[CrashTrial] = field(default_factory=list, init=False)
     _tried: list[tuple[OverlapCase, _StruckStep]] = field(default_factory=list, init=False)
 
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        self._cases = lru_cache(1)(self._sample)
+
     def searched(
         self,
         spec: SpecGraph | SampledStates,
@@ -116,7 +120,7 @@ class CrashTester(CaseRunner):
                 self._waiting = ranked(self._trials(cases))
             untried = self._strike_by_rank(-(-most // _IN_GROUP), workers, Deadline(seconds))
         else:
-            cases = self._sample(states, most, seed)
+            cases = self._cases(states, most, seed)
             strike = self._struck_and_weighed if self.plan.fail_fast else self._struck
             found = self._each(strike, cases, workers, Deadline(seconds), _is_decisive)
             self._tried = list(zip(cases, found, strict=False))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import lru_cache, partial
 from itertools import chain, islice, repeat
 from random import Random
 from typing import Any, Literal, TypeVar
@@ -81,12 +81,17 @@ class _OverlapSearch:
 class OverlapTester(CaseRunner):
     """Looks for races between the steps of an instance."""
 
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        self._sampler = lru_cache(1)(partial(OverlapSampler, concurrent=self._concurrent))
+
     def searched(
         self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
         """Search a sample of the cases in some states. The options are those of `interleave`."""
         states = sampled(spec, options["seed"])
-        sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
+        sampler = self._sampler(states, options["seed"])
+        sampler.rewind()
         search = _OverlapSearch(Deadline(seconds), options)
         if self.plan.has_round_trips:
             failed = self._at_round_trips(search, sampler, schedules * 7 // 8, seconds)
