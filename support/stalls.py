@@ -35,6 +35,8 @@ _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
 _FIRST_BYTE = 2.0
 _NEXT_BYTE = 0.2
 _SECOND_LOOK = 1.0  # seconds that an overdue worker gets to renew its promise
+_monotonic = time.monotonic.__call__  # type: ignore[operator]
+"""The scheduler replaces the references to the clock, but not this one within its method."""
 
 _own_watch: StallWatch | None = None
 _listeners: list[Callable[[WorkerStalled], None]] = []
@@ -110,7 +112,7 @@ def _stack(text: str) -> Stack:
 
 def real_time() -> float:
     """A clock in seconds that all processes share, and that the scheduler does not intercept."""
-    return os.times().elapsed
+    return _monotonic()
 
 
 @contextmanager

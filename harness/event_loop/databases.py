@@ -144,9 +144,10 @@ class SqliteDatabases:
     def note(self, subject: Any, result: object) -> None:
         """Note what a method of a connection or a cursor has left unfinished. Raises HostDied."""
         sqlite = sqlite_module()
-        if isinstance(result, sqlite.Cursor | sqlite.Blob):
+        is_blob = isinstance(result, sqlite.Blob)
+        if is_blob or isinstance(result, sqlite.Cursor):
             self._readers.add(result)
-            self._has_blobs |= isinstance(result, sqlite.Blob)
+            self._has_blobs |= is_blob
         connection = subject.connection if isinstance(subject, sqlite.Cursor) else subject
         if not is_in_transaction(connection):
             self._borrowed.pop(connection, None)

@@ -316,11 +316,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def _park(self) -> None:
         for handle in [*self._ready]:
-            group = handle._context.get(TASK_GROUP)
+            if (group := handle._context.get(TASK_GROUP)) is None:
+                continue
             steps = isinstance(getattr(handle._callback, "__self__", None), asyncio.Task)
-            if group is not None and group.passes and steps:
+            if group.passes and steps:
                 group.passes -= 1
-            elif group is not None and (group.dead or (group.held and steps)):
+            elif group.dead or (group.held and steps):
                 self._ready.remove(handle)
                 group.parked.append(handle)
 
@@ -333,6 +334,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def deadlines(self, group: TaskGroup | None = None) -> list[float]:
         """The times at which timers fire: all, or those that a group has set."""
+        if not (self._scheduled or self.loops):
+            return []
         last = self.scheduler.now + NEVER
         timers = list[Any](self._scheduled)
         for other in self.loops or ():

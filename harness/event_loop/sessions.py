@@ -117,7 +117,7 @@ class SessionDriver:
     async def shown(self) -> Named:
         """The state, in a copy that the code cannot change."""
         found: Named = await self.call("project")
-        return cast(Named, _snapshot(dict(found))) if isinstance(found, Mapping) else found
+        return cast(Named, quick_copy(dict(found))) if isinstance(found, Mapping) else found
 
     async def settle(self) -> bool:
         """Wait until the loop is idle, and the session `quiet`. Return True if that took time.
@@ -245,17 +245,17 @@ def _is_awaitable(found: Any) -> bool:
     return found is not None and type(found) is not dict and inspect.isawaitable(found)
 
 
-def _snapshot(value: Any) -> Any:
+def quick_copy(value: Any) -> Any:
     """A quick `deepcopy`. It shares the keys of dicts, and frozen records that can be hashed."""
     kind = type(value)
     if kind is dict:
         copied = value.copy()
         for key, item in value.items():
             if type(item) not in _ATOMS:
-                copied[key] = _snapshot(item)
+                copied[key] = quick_copy(item)
         return copied
     if kind in (list, tuple, set, frozenset):
-        return kind([item if type(item) in _ATOMS else _snapshot(item) for item in value])
+        return kind([item if type(item) in _ATOMS else quick_copy(item) for item in value])
     if isinstance(value, (tuple, Node, Enum)) or is_frozen(kind):
         with suppress(TypeError):
             hash(value)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import wraps
 from typing import Any
 
@@ -181,9 +181,10 @@ def _autocommit(connection: Any) -> int:
 
 def is_in_transaction(connection: Any) -> bool:
     """True for an open connection with an open transaction."""
-    with suppress(sqlite_module().ProgrammingError):  # closed
+    try:
         return bool(connection.in_transaction)
-    return False
+    except sqlite_module().ProgrammingError:  # closed
+        return False
 
 
 def _after(transaction: _Transaction, sql: str) -> _Transaction:

@@ -42,6 +42,7 @@ class _FileSystem(ctypes.Structure):
     )
 
 
+@cache
 def sqlite_module() -> Any:
     """The module in C behind `sqlite3`, or None."""
     with suppress(ImportError):  # Python can be built without it

@@ -19,13 +19,14 @@ from quorate.checkers.code.interleaving.running import run
 from quorate.harness import Control
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.harness.event_loop.sessions import SessionDriver, _snapshot
+from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
 from quorate.language import Spec, instantiate, request, require
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
+from quorate.support.stalls import real_time
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.traces.trace import Outcome
 
@@ -235,7 +236,7 @@ def test_the_state_is_shown_in_a_copy():
     row = [1]
     record = Row([2], 3)
     state = {"a": {1: row}, "b": (row, record), "c": {peer := Peer("one")}}
-    copied = _snapshot(state)
+    copied = quick_copy(state)
     row.append(0), record.cells.append(0), setattr(peer, "name", "")
     assert (copied["a"], copied["b"]) == ({1: [1]}, ([1], Row([2], 3)))
     assert [one.name for one in copied["c"]] == ["one"]
@@ -333,3 +334,14 @@ def test_each_step_of_a_task_has_its_own_patience(steps, ends):
         task.cancel()
 
     assert run(program, DelayChooser(Schedule()), patience=math.inf, limit=60).ending is None
+
+
+def test_the_clock_of_stalls_stays_real_within_a_run():
+    async def program():
+        await asyncio.sleep(10**6)
+        seen.append(real_time())
+
+    seen = [real_time()]
+    assert run(program, DelayChooser(Schedule()), patience=math.inf, limit=60).ending is None
+    seen.append(real_time())
+    assert seen[0] <= seen[1] <= seen[2]

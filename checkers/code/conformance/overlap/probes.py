@@ -6,18 +6,18 @@ import sys
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
-from copy import copy, deepcopy
+from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import pairwise
 from types import FrameType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.servers.connections import SERVERS
-from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.history import CallerVariables
 from quorate.harness.lockstep.line_tracing import projection_now
@@ -242,6 +242,6 @@ def projected(session: Any) -> Named:
     scheduled = threads.local.threads
     try:
         with scheduled.peeking() if scheduled.service else nullcontext():
-            return deepcopy(dict(projection_now(session)))
+            return cast(Named, quick_copy(dict(projection_now(session))))
     except Exception:  # noqa: BLE001 - whatever the adapter raises
         return {}
