@@ -7,6 +7,7 @@ import os
 import shutil
 import signal
 import tarfile
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -184,6 +185,13 @@ def test_another_search_is_refused_by_name(subject, options, said, tmp_path):
     assert before == {path: path.read_bytes() for path in tmp_path.iterdir()}
 
 
+def has_same_content(text, other):
+    """True for equal JSON. The last digit of the seconds may be too small to change that float."""
+    with suppress(ValueError):
+        return json.loads(text) == json.loads(other)
+    return False
+
+
 @pytest.mark.parametrize("name", ["checkpoint.json", "states"])
 def test_damage_is_never_taken_for_a_checkpoint(name, tmp_path):
     subject = instance(wide=True)
@@ -191,6 +199,8 @@ def test_damage_is_never_taken_for_a_checkpoint(name, tmp_path):
     whole = (tmp_path / name).read_bytes()
     for at in range(0, len(whole), by_depth(41, 1)):
         for damaged in (whole[:at], whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1 :]):
+            if has_same_content(damaged, whole):
+                continue
             (tmp_path / name).write_bytes(damaged)
             with pytest.raises(UsageError, match=r"is damaged|not a checkpoint|format version"):
                 explore(subject, resume=tmp_path)
