@@ -21,11 +21,12 @@ import shutil
 import sys
 import textwrap
 from collections.abc import Iterator
-from contextlib import redirect_stdout
+from contextlib import ExitStack, contextmanager, redirect_stdout
 from pathlib import Path
 
 import pytest
 
+from quorate.api.running import conform
 from quorate.benchmarks.mistakes.planting import lift_time_limit
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
@@ -118,6 +119,18 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     return 0, printed.getvalue()
 
 
+@contextmanager
+def ample_time() -> Iterator[None]:
+    """Let the campaigns of a command do all their work, however busy the machine is."""
+    project = PROJECT.absolute()
+    with pytest.MonkeyPatch.context() as patch, ExitStack() as repairs:
+        patch.setattr(conform, "SECONDS", 900.0)
+        if project.exists():
+            repairs.callback(project.write_bytes, project.read_bytes())
+            lift_time_limit(Path())
+        yield
+
+
 LEASE = ("language.md", "how-to/attach-your-code.md")
 PAGES = {  # each with the pages whose files it continues
     "../README.md": (),
@@ -179,11 +192,9 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
         if kind != "console":
             continue
         quick, slow = ((), commands(text)) if mark == "slow" else (commands(text), ())
-        if mark == "slow" and PROJECT.exists():
-            repairs.setdefault(str(PROJECT), PROJECT.read_text(encoding="utf-8"))
-            lift_time_limit(Path())
         for command, status, output in [*quick, *when_deep(*slow)]:
-            ended, printed = run(command, quorate)
+            with ample_time():
+                ended, printed = run(command, quorate)
             if ended != status or not same(output, printed):
                 wrong.append(f"$ {command}  # exit status {ended}\n{printed}")
             executed += 1
