@@ -6,7 +6,7 @@ import contextlib
 import dataclasses
 import dis
 from collections import deque
-from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from pathlib import Path
 from types import FrameType
@@ -106,8 +106,6 @@ class SpecMachine(PropertyEvaluator):
         self._deadline: Deadline | None = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
-        self._bindings: dict[tuple[str, Hashable], list[Binding]] = {}
-        """For the action and the parameters of a label, the immutable arguments behind it."""
         self._calls: dict[tuple[ActionRule, Binding], _Call] = {}
         self._always: dict[ActionRule, tuple[_Call, ...]] = {}
         self._edited = lru_cache(maxsize=1 << 17)(self.objects.store.edited)
@@ -375,13 +373,21 @@ class SpecMachine(PropertyEvaluator):
         self.on_end = note
         try:
             with self.entered():
-                for known in [*self._bindings.get((label.action, label.parameters), ())]:
-                    self.taken(self.rules.actions[label.action], state, known)
+                for rule, binding in self._known_calls(label):
+                    self.taken(rule, state, binding)
                 if not found:  # Finding all arguments in a state takes many runs of the action.
                     self.labelled(state, label)
         finally:
             self.on_end = None
         return found
+
+    def _known_calls(self, label: Label) -> list[tuple[ActionRule, Binding]]:
+        """The call with the very values of a label, if they are immutable and were found before."""
+        if (rule := self.rules.actions.get(label.action)) is None:
+            return []
+        own = self.arguments(rule).binding_of([value for _, value in label.parameters])
+        fixed = (binding for binding in own if all(argument.fixed for argument in binding))
+        return [(rule, binding) for binding in fixed if (rule, binding) in self._labels]
 
     def taken(
         self,
@@ -513,11 +519,8 @@ class SpecMachine(PropertyEvaluator):
         if label is None:
             values = (self.objects.value(argument, state) for argument in binding)
             label = Label(rule.name, rule.kind, tuple(zip(rule.parameters, values, strict=True)))
-            if any(argument.linked for argument in binding):
-                return label
-            self._labels[rule, binding] = label
-            if all(argument.fixed for argument in binding):
-                self._bindings.setdefault((rule.name, label.parameters), []).append(binding)
+            if not any(argument.linked for argument in binding):
+                self._labels[rule, binding] = label
         return label
 
     def _attempt(

@@ -44,6 +44,21 @@ class Shelves(Spec):
         return sum(map(len, self.rows))
 
 
+class Echo(Spec):
+    """Its two messages are equal, since 1 == True."""
+
+    box: tuple[Offer, ...] = (Offer(1),)
+
+    @action
+    def swap(self) -> None:
+        self.box = (Offer(True),)
+
+    @action
+    def hear(self, offer: Offer) -> str:
+        require(offer in self.box)
+        return str(offer.price)
+
+
 def steps_of(machine):
     with machine.entered():
         states = list(machine.initial_states())
@@ -65,7 +80,14 @@ def test_only_mutable_arguments_are_searched_for_again(spec, searches, monkeypat
     found = [machine.with_results(state, label) for state, label in steps]
     assert bool(searched) == searches
 
-    machine._bindings.clear()
+    monkeypatch.setattr(machine, "_known_calls", lambda _: [])
     assert [machine.with_results(state, label) for state, label in steps] == found
     assert searched
     assert len({result for ends in found for _, result in ends}) > 2
+
+
+def test_an_argument_does_not_stand_in_for_an_equal_one():
+    machine = under_cpython(Echo).reference().machine
+    heard = [step for step in steps_of(machine) if step[1].action == "hear"]
+    results = [[result for _, result in machine.with_results(*step)] for step in heard]
+    assert results == [["1"], ["True"]]
