@@ -27,6 +27,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.running import conform
+from quorate.api.running.nodes import campaign, replays
 from quorate.benchmarks.mistakes.planting import lift_time_limit
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
@@ -124,7 +125,8 @@ def ample_time() -> Iterator[None]:
     """Let the campaigns of a command do all their work, however busy the machine is."""
     project = PROJECT.absolute()
     with pytest.MonkeyPatch.context() as patch, ExitStack() as repairs:
-        patch.setattr(conform, "SECONDS", 900.0)
+        for module in (conform, campaign, replays):
+            patch.setattr(module, "SECONDS", 900.0)
         if project.exists():
             repairs.callback(project.write_bytes, project.read_bytes())
             lift_time_limit(Path())
