@@ -1,7 +1,8 @@
 """Reads the plain Python or JSON values of code as values of TLA+.
 
 A list may be a set or a sequence, and a string may be a model value. No type says which, so the
-spec's value decides. docs/tla-code.md has the table.
+spec's value decides. The spellings are those of `language/spellings/table.py`, and Python's own
+enumerations and dataclasses.
 """
 
 from __future__ import annotations
@@ -13,6 +14,8 @@ from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any
 
+from quorate.language.spellings import table
+from quorate.language.spellings.table import folded, tagged
 from quorate.language.values.core import Node, Value
 from quorate.language.values.tla import (
     ModelNode,
@@ -58,6 +61,14 @@ def stands_for(item: Any, value: Value) -> bool:
     if (pairs := entries_of(item, value)) is None:
         return False
     ours = as_mapping(value)
+    if _has_entries(pairs, ours):
+        return True
+    # A string and a model value of one name are different keys that are written alike.
+    has_mixed_keys = len(set(map(type, ours))) > 1
+    return has_mixed_keys and _pair_up(pairs, ours, stands_for)
+
+
+def _has_entries(pairs: Pairs, ours: Mapping[Value, Value]) -> bool:
     found = set()
     for key, part in pairs:
         if (own := key_in(ours, key)) is not None and stands_for(part, ours[own]):
@@ -67,23 +78,42 @@ def stands_for(item: Any, value: Value) -> bool:
     return len(found) == len(ours)
 
 
+def _pair_up(pairs: Pairs, ours: Mapping[Value, Value], fits: Callable[[Any, Value], bool]) -> bool:
+    def is_entry(pair: tuple[Any, Any], own: Value) -> bool:
+        return key_in({own: None}, pair[0]) is not None and fits(pair[1], ours[own])
+
+    return len(pairs) == len(ours) and cover_each_other(pairs, ours, is_entry)
+
+
+def is_literal(item: Any, value: Value) -> bool:
+    """True if an item that `stands_for` a value has no null, no repeats and no list from 0."""
+    if isinstance(value, int | str | Node):
+        return item is not None
+    if isinstance(value, TlaSet):
+        elements = elements_of(item) or []
+        return len(elements) == len(value) and cover_each_other(elements, value, _is_literally)
+    if isinstance(value, TlaFunction) and table.row(item) is not None:
+        return False
+    return _pair_up(entries_of(item, value) or [], as_mapping(value), _is_literally)
+
+
+def _is_literally(item: Any, value: Value) -> bool:
+    return stands_for(item, value) and is_literal(item, value)
+
+
 def _is_scalar(item: Any, value: int | str | Node) -> bool:
     if isinstance(value, bool) or isinstance(item, bool):
         return item is value
     if isinstance(value, int):
-        return bool(item == (value if isinstance(item, int | float) else {"#bigint": str(value)}))
+        return table.integer(item) == value
     name = value.name if isinstance(value, Node) else value
     if isinstance(item, TlaValue):
         return bool(item == value)
     if isinstance(item, Enum):
-        return _is_scalar(item.value, value) or _folded(item.name or "") == _folded(name)
+        return _is_scalar(item.value, value) or folded(item.name or "") == folded(name)
     if item is None:
         return _ABSENT.fullmatch(name) is not None
-    return isinstance(item, str) and item == name
-
-
-def _folded(name: str) -> str:
-    return name.replace("_", "").casefold()
+    return table.is_model_value(item, name) if isinstance(value, Node) else item == name
 
 
 def cover_each_other(
@@ -110,23 +140,17 @@ def cover_each_other(
     return all(any(fits(item, value) for value in listed) for item in repeated)
 
 
-def untagged(item: Any, tag: str) -> Any:
-    """The contents of a form of ITF, such as `{"#set": [...]}`; any other item as it is."""
-    return item[tag] if type(item) is dict and item.keys() == {tag} else item
-
-
 def elements_of(item: Any) -> list[Any] | None:
     """The elements of something that may stand for a set. Only a list can hold dicts."""
-    item = untagged(item, "#set")
+    item = tagged(item, "#set")
     return list(item) if isinstance(item, list | deque | AbstractSet) else None
 
 
 def entries_of(item: Any, function: Value) -> Pairs | None:
     """The arguments and results of something that may stand for a function like this one."""
-    if (pairs := untagged(item, "#map")) is not item:
-        is_whole = isinstance(pairs, list) and all(map(_is_pair, pairs))
-        return [(key, part) for key, part in pairs] if is_whole else None
-    item = untagged(item, "#tup")
+    if tagged(item, "#map") is not item:
+        return None if (listed := table.entries(item)) is None else list(map(tuple, listed))
+    item = tagged(item, "#tup")
     if isinstance(item, Mapping):
         return list(item.items())
     if is_record(item) and not (isinstance(item, tuple) and isinstance(function, tuple)):
@@ -137,15 +161,11 @@ def entries_of(item: Any, function: Value) -> Pairs | None:
     return None
 
 
-def _is_pair(item: object) -> bool:
-    return isinstance(item, list | tuple) and len(item) == 2
-
-
 def _field_name(name: str, record: Value) -> str:
     """The spec's spelling of a class's field, as `from` for `from_` or `prevTerm`."""
     if not isinstance(record, TlaRecord) or name in record:
         return name
-    return next((field for field in record if _folded(field) == _folded(name)), name)
+    return next((field for field in record if folded(field) == folded(name)), name)
 
 
 def as_mapping(function: Value) -> Mapping[Value, Value]:
@@ -163,6 +183,10 @@ def key_in(function: Mapping[Value, Value], key: Any) -> Value | None:
         is_spelled = type(key) is str and isinstance(own, int) and key == str(own).lower()
         if is_spelled or stands_for(key, own):
             return own
+    for reading in table.keys(key)[1:]:
+        for own in function:
+            if not isinstance(own, str) and reading is not None and stands_for(reading, own):
+                return own
     return None
 
 

@@ -17,7 +17,7 @@ from quorate.support.omissions import Omission
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces import itf
-from quorate.traces.interchange.matching import broken_earlier, match_trace
+from quorate.traces.interchange.matching import broken_earlier, match_with_doubts
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.trace import OF_RUNS, Trace, TraceMeta
 
@@ -102,16 +102,19 @@ def convert(
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
 
     @cache
-    def matched() -> Trace:
-        return with_capacity(instance, lambda: match_trace(foreign, instance, meta))
+    def matched() -> tuple[Trace, list[Omission]]:
+        return with_capacity(instance, lambda: match_with_doubts(foreign, instance, meta))
 
     doubts: tuple[Omission, ...] = ()
     if instance.compiled:
-        doubts = require_same(model, instance, lambda: not doubts_along(model, instance, matched()))
+        doubts = require_same(
+            model, instance, lambda: not doubts_along(model, instance, matched()[0])
+        )
+    found, guesses = matched()
     parameters = stored(instance.parameters)
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
-    trace = sign(matched(), model, settings, parameters, command)
+    trace = sign(found, model, settings, parameters, command)
     saved = None if target == Path("-") else target
     if saved is not None:
         require_writable(saved.parent, f"--out {saved}", create=True)
@@ -130,7 +133,7 @@ def convert(
         reason=f"{covered}; {trace.claim}" if trace.claim else covered,
         evidence=report,
         covered=covered,
-        omissions=doubts,
+        omissions=(*guesses, *doubts),
     )
     return ImportedTrace.of(verdict)
 

@@ -2,26 +2,85 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import contextlib
+from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
 from quorate.language.cpython.machine import SpecMachine
 from quorate.language.observable.reported import ReportStyle, as_argument
-from quorate.language.observable.reported.containers import pairs_of
 from quorate.language.observable.reported.of_class import ReportedClass
-from quorate.language.observable.reported.scalars import tagged
+from quorate.language.observable.reported.protocol import WrongReport
+from quorate.language.spellings import table
+from quorate.language.spellings.ambiguities import Ambiguities, Likeness, likeness
+from quorate.language.spellings.matching import Matcher, form_of
 from quorate.language.values.core import FrozenMap, Node, Value
 from quorate.language.values.enums import name_of
-from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.reported import Unknown, has_unknown
-from quorate.language.values.tuples import Row, field_names, has_fields, is_row, rebuilt
+from quorate.language.values.tuples import has_fields, is_row, rebuilt
 from quorate.traces.partial_states import IGNORE
 from quorate.traces.plain_values import plain, stands_for
 
 from ..lockstep.external import ExternalResult
+from ..outside import note_omission
 from .channel import encode
 from .error_output import quoted
+
+
+class _ResultMatcher(Matcher):
+    """A record of a union needs its name, since another variant may have the same fields."""
+
+    def __init__(self, is_variant: Mapping[str, bool]) -> None:
+        super().__init__(Ambiguities(WrongReport))
+        self._is_variant = is_variant
+
+    def fields_in(self, item: Any, record: Value) -> list[table.Fields]:
+        """See `Matcher`."""
+        form = form_of(record)
+        is_named = self._is_variant.get(form.name) and not (is_row(record) and type(item) is list)
+        return form.named(item) if is_named else form.readings(item)
+
+    def is_member(self, item: Any, member: Enum) -> bool:
+        """A name in lower case comes before another member's value."""
+        readings = table.members_in(type(member)).readings(item)
+        if item == name_of(member).lower():
+            return bool(self.ambiguities.first(item, [member, *readings]) is member)
+        if member in readings and table.integer(item) is not None and not isinstance(member, int):
+            self.ambiguities.note(item, f"as {name_of(member)}, but may be a number")
+        return super().is_member(item, member)
+
+    def is_node(self, item: Any, node: Node) -> bool:
+        """A result has no declared type that could tell a node's number from an integer."""
+        is_numbered = table.node_number(item) == node.index + 1
+        if is_numbered:
+            self.ambiguities.note(item, f"as {node}, but may be a number")
+        return is_numbered or super().is_node(item, node)
+
+
+class _StateMatcher(_ResultMatcher):
+    """Knows only the usual forms. The type decides about others, such as a node's number."""
+
+    def contents(self, item: Any) -> list[Any]:
+        """See `Matcher`."""
+        return table.contents(item)[:1]
+
+    def has_parts(self, item: Any, value: Value) -> bool:
+        """See `Matcher`."""
+        is_unusual = (
+            type(item) is dict
+            and isinstance(value, tuple)
+            and (likeness(item, value) is Likeness.FOREIGN)
+        )
+        return not is_unusual and super().has_parts(item, value)
+
+    def is_member(self, item: Any, member: Enum) -> bool:
+        """See `Matcher`."""
+        name = name_of(member)
+        return item == name or (item == name.lower() and super().is_member(item, member))
+
+    def is_node(self, item: Any, node: Node) -> bool:
+        """See `Matcher`."""
+        return bool(item == node.name)
 
 
 class JsonValues:
@@ -30,10 +89,14 @@ class JsonValues:
     def __init__(self, machine: SpecMachine | None) -> None:
         self._types: ReportedClass | None = None
         self._is_variant: Mapping[str, bool] = {}
+        self._mixed: set[str] = set()
         if machine is not None:
             hosts = {node.name: (node,) for node in machine.program.hints.nodes}
             self._types = ReportedClass(machine, ReportStyle(hosts=hosts))
             self._is_variant = self._types.declared_records()
+            self._mixed = set(filter(self._types.has_variants, self._types.variables))
+        self._results = _ResultMatcher(self._is_variant)
+        self._states = _StateMatcher(self._is_variant)
 
     def written(self, value: Value) -> Any:
         """The JSON of a value. A record has a tag unless its declared type tells its class."""
@@ -41,69 +104,36 @@ class JsonValues:
 
     def read(self, variable: str, item: Any, expected: Value) -> Value:
         """The value of a variable, with IGNORE for its hidden parts. Raises WrongReport."""
-        if self.stands_for(item, expected):
-            return expected
         if self._types is None or variable not in self._types.variables:
+            if self.stands_for(item, expected):
+                return expected
             return IGNORE if _is_hidden(item) else item
-        return _with_ignore(self._types.decoded(variable, item))
+        if not self._states.stands_for(item, expected):
+            return _with_ignore(self._decoded(self._types, variable, item))
+        _pass_on(self._states.ambiguities, variable)
+        if variable in self._mixed:  # The item may just as well be a value that was not expected.
+            with contextlib.suppress(WrongReport):
+                self._decoded(self._types, variable, item)
+        return expected
+
+    def _decoded(self, types: ReportedClass, variable: str, item: Any) -> Value:
+        value = types.decoded(variable, item)
+        _pass_on(types.ambiguities(variable), variable)
+        return value
 
     def stands_for(self, item: Any, value: Value) -> bool:
         """True if some JSON is a way to write a value. This needs no declared type."""
-        if type(item) is dict and item.get("tag") == "Some" and value is not None:
-            return self._are(item.get("value"), [value])
-        match value:
-            case None:
-                return item is None or item == {"tag": "Nothing", "value": []}
-            case bool():
-                return item is value
-            case Enum():
-                return type(item) is str and item in (name_of(value), name_of(value).lower())
-            case int():
-                is_plain = type(item) in (int, float)
-                return bool(item == (value if is_plain else {"#bigint": str(value)}))
-            case Node() | str() | float():
-                return bool(item == as_argument(value))
-            case frozenset():
-                return self._are_in_any_order(tagged(item, "#set"), value)
-            case Mapping():
-                return self._is_map(item, value)
-            case tuple() if type(value) is Row or not is_row(value) or type(item) is list:
-                return self._are(tagged(item, "#tup"), value)
-        return (is_row(value) or has_fields(value)) and self._is_record(item, value)
+        is_same = self._results.stands_for(item, value)
+        _pass_on(self._results.ambiguities, "")
+        return is_same
 
-    def _are(self, items: Any, values: Any) -> bool:
-        is_list = type(items) is list and len(items) == len(values)
-        return is_list and all(map(self.stands_for, items, values))
 
-    def _are_in_any_order(self, items: Any, values: Iterable[Value]) -> bool:
-        left = list(values)
-        if type(items) is not list or len(items) != len(left):
-            return False
-        for item in items:
-            fitting = (index for index, value in enumerate(left) if self.stands_for(item, value))
-            if (found := next(fitting, None)) is None:
-                return False
-            del left[found]
-        return True
-
-    def _is_map(self, item: Any, value: Mapping[Value, Value]) -> bool:
-        if (pairs := pairs_of(item)) is None:
-            return False
-        entries = list(value.items())
-        if "#map" not in item:  # The keys of an object are strings.
-            entries = [(str(key) if type(key) is int else key, part) for key, part in entries]
-        are = self._are if isinstance(value, OrderedItems) else self._are_in_any_order
-        return are([list(pair) for pair in pairs], entries)
-
-    def _is_record(self, item: Any, record: Value) -> bool:
-        name = type(record).__name__
-        if type(item) is dict and item.get("tag") == name:
-            item = item.get("value") or {}
-        elif self._is_variant.get(name):
-            return False
-        if type(item) is not dict or item.keys() != set(field_names(record)):
-            return False
-        return all(self.stands_for(part, getattr(record, field)) for field, part in item.items())
+def _pass_on(ambiguities: Ambiguities, variable: str) -> None:
+    """Add the guesses to the doubts of the test that is running."""
+    if ambiguities.notes:
+        for omission in ambiguities.omissions():
+            note_omission(omission, variable)
+        ambiguities.notes.clear()
 
 
 class UntypedJsonValues(JsonValues):

@@ -429,6 +429,11 @@ class OmissionKind(BaseKind):
         "these events add what their step needs to find there, so that was not verified: {}",
         'log it with "includes"',
     )
+    AMBIGUOUS_VALUE = (
+        _DOUBT,
+        "{}",
+        "write it in a form with one reading: by its exact name, or with a tag",
+    )
     CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
     LONG_LOG = _DOUBT, "only the first {} and were validated", "raise --max-memory, or run shorter"
     CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"

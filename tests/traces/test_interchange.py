@@ -24,6 +24,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Const, SpecIR, Variable
 from quorate.language.ir.types import BOOL, BagType, MapType, NodeSort, NodeType, OptionType
 from quorate.language.ir.walk import types_of
+from quorate.language.spellings.tlc_text import parsed
 from quorate.language.values.core import FrozenBag
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 from quorate.tests.traces.shop import Ballot, Bully, NoOp, Probe, Renamed, Reply, Shop
@@ -32,7 +33,6 @@ from quorate.traces import Trace, TraceError, TraceMeta
 from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.shiviz import shiviz
-from quorate.traces.interchange.text import parsed
 from quorate.traces.interchange.tlc import TlcValueWriter, tlc_json
 from quorate.traces.interchange.values import ForeignValueReader
 from quorate.traces.itf.values import ValueCodec

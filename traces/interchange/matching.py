@@ -17,16 +17,18 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Action, Property, PropertyKind
 from quorate.language.ir.types import Type
 from quorate.language.outline import inspector_of, judges_start, semantics_of
+from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.language.values.tla import TlaValues
+from quorate.support.omissions import Omission
 
 from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
 from ..formatting import readable, show, step_text
 from ..itf.values import Json
+from ..plain_values import is_literal, stands_for
 from ..trace import Trace, TraceError, TraceMeta
-from .likeness import stands_for
 from .reading import ForeignTrace, ImportedStep
 from .values import ForeignValueReader, qualified
 
@@ -41,8 +43,20 @@ def match_trace(foreign: ForeignTrace, instance: Instance, meta: TraceMeta) -> T
     Stuttering, which TLA+ allows anywhere, is dropped unless the spec has such a step. Raises
     TraceError if a state or step does not belong to the spec.
     """
-    matcher = _UntypedMatcher if instance.universe.of_tla else _TraceMatcher
-    return matcher(foreign, instance).trace(meta)
+    return match_with_doubts(foreign, instance, meta)[0]
+
+
+def match_with_doubts(
+    foreign: ForeignTrace, instance: Instance, meta: TraceMeta
+) -> tuple[Trace, list[Omission]]:
+    """The trace of `match_trace`, and a doubt for each value in it that has two readings."""
+    matcher = (_UntypedMatcher if instance.universe.of_tla else _TraceMatcher)(foreign, instance)
+    try:
+        return matcher.trace(meta), matcher.ambiguities.omissions()
+    except TraceError as error:
+        if not matcher.ambiguities.notes:
+            raise
+        raise TraceError("\n  ".join([str(error), *matcher.ambiguities.notes.values()])) from None
 
 
 class _TraceMatcher:
@@ -56,6 +70,11 @@ class _TraceMatcher:
     def reader(self) -> ForeignValueReader:
         """The decoder of typed values."""
         return ForeignValueReader(self.instance.ir, self.instance.universe)
+
+    @cached_property
+    def ambiguities(self) -> Ambiguities:
+        """The guesses about the trace's values."""
+        return self.reader.ambiguities
 
     def trace(self, meta: TraceMeta) -> Trace:
         """The whole trace."""
@@ -204,6 +223,11 @@ class _UntypedMatcher(_TraceMatcher):
         super().__init__(foreign, instance)
         self.semantics = semantics_of(instance.ir, instance.universe, bounded=False)
 
+    @cached_property
+    def ambiguities(self) -> Ambiguities:
+        """The guesses about the trace's values."""
+        return Ambiguities(TraceError)
+
     def _is_value(self, item: Json, kind: Type, value: Value) -> bool:
         return stands_for(item, value)
 
@@ -219,12 +243,24 @@ class _UntypedMatcher(_TraceMatcher):
                 )
             items = [given[name] for name in self.names]
             options = [end for end in ends if not isinstance(end, Trap)]
-            state = next((end for end in options if all(map(stands_for, items, end))), None)
-            if state is None:
+            fitting = [end for end in dict.fromkeys(options) if all(map(stands_for, items, end))]
+            if not fitting:
                 return [*found, TlaValues(self._guessed(items, options))]
+            state = fitting[0] if len(fitting) == 1 else self._chosen(items, fitting, where)
             found.append(state)
             ends = [*(step.target for step in self.semantics.successors(state)), state]
         return found
+
+    def _chosen(self, items: list[Json], fitting: list[State], where: str) -> State:
+        """The first of several states that the items may be, unless another is more literal."""
+        literal = [state for state in fitting if all(map(is_literal, items, state))]
+        taken, *rivals = literal or fitting
+        for rival in rivals[:1]:
+            for name, item, ours, other in zip(self.names, items, taken, rival, strict=True):
+                if ours != other:
+                    reading = f"as {show(ours)}, but may be {show(other)}"
+                    self.ambiguities.note(item, reading, f"{where}, {name}")
+        return taken
 
     def _guessed(self, items: list[Json], options: list[State]) -> Iterator[Value]:
         """The values of a state for an error message. Those that are not recognised stay text."""

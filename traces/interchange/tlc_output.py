@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 
+from quorate.language.spellings.tlc_text import parsed
+
 from ..itf.values import Json
-from .text import parsed
 
 _HEADING = re.compile(
     r"^(?:State )?(?P<number>\d{1,9}): (?:<(?P<action>\w*).*|(?P<stutters>Stuttering))$"

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from quorate.language.ir.nodes import Kind
+from quorate.language.spellings.table import without_payload
 from quorate.language.values.core import FrozenBag, FrozenMap, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaValues
@@ -19,7 +20,7 @@ from ..trace import Trace, TraceError, TraceMeta
 from .document import ItfDocument, object_at
 from .files import is_untyped
 from .tla_values import MODEL_VALUES, TlaCodec, stored_universe
-from .values import FLOAT, Json, fail, integer, pairs, payload, without_payload
+from .values import FLOAT, Json, fail, integer, pairs, payload
 
 QUINT_ACTION = "mbt::actionTaken"
 QUINT_PICKS = "mbt::nondetPicks"

@@ -33,6 +33,7 @@ from quorate.language.ir import types
 from quorate.language.ir.capacity import admits, exceeds
 from quorate.language.outline import OBJECT
 from quorate.language.schema.recursive_records import require_capacity
+from quorate.language.spellings.table import without_payload
 from quorate.language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from quorate.language.values.enums import members_of, name_of
 from quorate.language.values.frozen_dicts import CLASSES, OrderedItems
@@ -81,18 +82,6 @@ def pairs(item: Json, where: str, allowed: str) -> list[tuple[Json, Json]]:
             raise fail(f"{where}, entry {position}", "[key, value]", entry)
         result.append((entry[0], entry[1]))
     return result
-
-
-def without_payload(item: Json) -> bool:
-    """Return True if a variant's payload is empty, in any tool's notation.
-
-    Quint has an empty tuple there, Apalache a unit of its own, itf-py null.
-    """
-    if isinstance(item, str):
-        return item.endswith("_OF_UNIT")
-    if isinstance(item, dict) and item.get("tag") == "UNIT":
-        return set(item) <= {"tag", "value"}
-    return item in (None, {}, [], {"#tup": []})
 
 
 def integer(item: Json, where: str) -> int:

@@ -163,6 +163,7 @@ def _of_claims(coverage: ClaimCoverage) -> Iterator[Omission]:
     yield from OmissionKind.DESIGN_CLAIM.each(coverage.of_the_design)
     if not coverage.has_progress_rule:
         yield OmissionKind.NO_PROGRESS_RULE.of()
+    yield from OmissionKind.AMBIGUOUS_VALUE.each(coverage.ambiguous)
 
 
 def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:

@@ -203,6 +203,8 @@ class _LinearizabilityCheck:
             if self.found.verdict is not Verdict.VIOLATED:
                 raise
             self._note(reason="interrupted")
+        for doubt in self._model.doubts():
+            self._doubt(doubt)
         return self.found
 
     def _note(self, **facts: Any) -> None:

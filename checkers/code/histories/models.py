@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 
 from quorate.support.errors import UsageError
 from quorate.support.memory import without_collector
+from quorate.support.omissions import Omission
 
 from . import queues, unique_writes
 from .history import NEVER, Operation
@@ -127,6 +128,10 @@ class SequentialModel:
     def claim(self, one: Operation) -> str:
         """Words for what an answered operation has used up, so that no other can; or none."""
         return ""
+
+    def doubts(self) -> Iterable[Omission]:
+        """The guesses that reading the history's values has needed."""
+        return ()
 
     def remarks(self, operations: Sequence[Operation]) -> Iterable[str]:
         """Assumptions that may have caused a "no"."""

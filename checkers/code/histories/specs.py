@@ -4,17 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-import json
-from collections import defaultdict
-from collections.abc import (
-    Callable,
-    Collection,
-    Hashable,
-    Iterable,
-    Iterator,
-    Mapping,
-    Sequence,
-)
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
 from typing import Any
@@ -37,18 +27,19 @@ from quorate.language.cpython_fallback import machine_of
 from quorate.language.declare.members import evaluated
 from quorate.language.machine import MachineStep
 from quorate.language.spec import Spec
+from quorate.language.spellings import table
+from quorate.language.spellings.declared import DeclaredReader, Unfit, is_of_nodes
 from quorate.language.values.core import Node
 from quorate.language.values.labels import Trap
 from quorate.support.annotations import annotations_of, signature_of
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
 
 from .history import NEVER, Operation
 from .limits import HistoryBudget
 from .models import NOTHING, BadOperation, Outcome, SequentialModel
 from .signatures import ANY_VALUE, Signature, answers_otherwise, is_acknowledged
-from .values import FALSE, TRUE, HashableMap, StrictEqualityValue, frozen, named, shown, thawed
-
-Pairs = Collection[tuple[Any, Any]]
+from .values import FALSE, SCALARS, TRUE, HashableMap, frozen, named, shown, thawed
 
 _START = "any initial state"
 _COST = 600
@@ -80,7 +71,9 @@ class SpecModel(SequentialModel):
         self._keyed = any("key" in one.parameters for one in self._rules.values())
         self._silent = {name for name, one in self._rules.items() if one.is_silent}
         self._budget = HistoryBudget()
-        self._nodes: dict[Node, Any] = {}
+        self._values = DeclaredReader()
+        self._answers: dict[int, tuple[Any, Any]] = {}
+        self._typed_answers: dict[tuple[str, Any], Any] = {}
         self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
         self._closures: dict[Any, list[Snapshot]] = {}
         self._known: dict[Hashable, list[Outcome]] = {}
@@ -106,7 +99,9 @@ class SpecModel(SequentialModel):
         """Forget the last history. Within the context, the spec prints nothing."""
         self._budget = budget
         self.failure = ""
-        self._nodes = {}
+        self._values = DeclaredReader()
+        self._answers = {}
+        self._typed_answers = {}
         self._calls = {}
         self._closures = {}
         self._known = {}
@@ -119,12 +114,55 @@ class SpecModel(SequentialModel):
         for one in self._budget.each(operations) if nodes else ():
             for text in _texts((one.process, one.key, one.value, one.result)):
                 if text in nodes:
-                    self._nodes[nodes[text]] = text
+                    self._values.aliases[nodes[text]] = text
+        if any(node.sort.ordered for node in nodes.values()):
+            self._order_nodes(operations, [node for node in nodes.values() if node.sort.ordered])
         yield
         for one in self._budget.each(operations):
-            if len(self._nodes) < len(nodes) and one.answered != NEVER:
-                with suppress(Exception):  # No record can be made of it, so it fits no result.
-                    self._converted(one.result, self._returns[self._action(one)])
+            self._read_answer(one)
+
+    def _order_nodes(self, operations: Sequence[Operation], ordered: Sequence[Node]) -> None:
+        """Give ordered nodes to the history's names by their numbers. This needs all names."""
+        own = self._values
+        self._values = scout = DeclaredReader()
+        scout.aliases.update(own.aliases)
+        for step in (self.admit, self._read_answer):
+            for one in self._budget.each(operations):
+                with suppress(BadOperation):  # It is raised again, and then has its line.
+                    step(one)
+        self._values = own
+        self._calls = {}
+        self._typed_answers = {}
+        for sort in dict.fromkeys(node.sort for node in ordered):
+            own.order_aliases([node for node in ordered if node.sort == sort], scout.aliases)
+
+    def _read_answer(self, one: Operation) -> None:
+        """Read an answer by the return type, for its nodes and the spellings that need a type."""
+        name = self._action(one)
+        kind = self._returns.get(name, ANYTHING)
+        if kind is ANYTHING or one.answered == NEVER or (name, one.result) in self._typed_answers:
+            return
+        if type(one.result) in SCALARS and type(kind) is not DeclaredUnion and kind.has(one.result):
+            return
+        self._typed_answers[name, one.result] = NOTHING
+        item = self._item(one.result)
+        with suppress(Exception):  # No record can be made of it, so it fits no result.
+            made = self._values.read(item, kind, f"the answer of {name}")
+            result = self._machine.objects.view(plain_result(made))
+            if not self._values.stands_for(item, result):
+                self._typed_answers[name, one.result] = result
+
+    def _item(self, answer: Any) -> Any:
+        """An answer as Python's data. A search compares it with many results."""
+        if type(answer) in SCALARS:
+            return answer
+        if id(answer) not in self._answers:
+            self._answers[id(answer)] = answer, _python(answer)  # kept, so the id stays
+        return self._answers[id(answer)][1]
+
+    def doubts(self) -> list[Omission]:
+        """The values with two readings."""
+        return self._values.ambiguities.omissions()
 
     def _action(self, one: Operation) -> str:
         return one.f if one.f in self._rules else one.f.replace("-", "_")
@@ -142,11 +180,14 @@ class SpecModel(SequentialModel):
             given = self._arguments(self._rules[name], one)
             values = []
             for parameter, kind in rule.parameters.items():
-                values.append(self._converted(given[parameter], kind))
-                if values[-1] is NOTHING:
+                item = _python(given[parameter])
+                where = f"{parameter} of {name}"
+                try:
+                    values.append(self._values.read(item, kind, where, is_lenient=True))
+                except Unfit:
                     given_text = shown(given[parameter])
                     problem = f"{parameter} of {self.name}.{name} cannot be {given_text}"
-                    raise BadOperation(problem + _allowed(kind))
+                    raise BadOperation(problem + _allowed(kind)) from None
             (binding,) = self._machine.arguments(rule).binding_of(values)
             self._calls[self.identity(one)] = self._telling[name], binding
 
@@ -154,6 +195,8 @@ class SpecModel(SequentialModel):
         """Only a conflict is held to the declared type: the language does not enforce it."""
         name = self._action(one)
         if one.answered == NEVER or name in self._silent or self.fits(one, True):
+            return
+        if self._typed_answers.get((name, one.result), NOTHING) is not NOTHING:
             return
         if not _has_form(self._returns[name], one.result):
             raise answers_otherwise(one, f"the return type of {self.name}.{name}")
@@ -178,7 +221,7 @@ class SpecModel(SequentialModel):
             return None
         many = isinstance(one.value, tuple) and len(one.value) >= len(names)
         lacks = one.value is None if len(names) == 1 else not many
-        return names[0] if lacks and _is_node(parameters[names[0]]) else None
+        return names[0] if lacks and is_of_nodes(parameters[names[0]]) else None
 
     def _arguments(self, rule: ActionRule, one: Operation) -> dict[str, Any]:
         found = {self._caller(one) or "": one.process}
@@ -198,60 +241,6 @@ class SpecModel(SequentialModel):
             return found  # Jepsen's reads may be called with any value.
         wanted = f"[{', '.join(names)}]" if names else "null"
         raise BadOperation(f"the value of {named(one.f)} is {wanted}, not {shown(value)}")
-
-    def _converted(self, value: Any, kind: DeclaredType) -> Any:
-        """The spec's value for one of the history; NOTHING if the type has none."""
-        found = _python(value)
-        if isinstance(kind, DeclaredUnion):
-            variants = sorted(kind.variants, key=lambda one: (not one.has(found), _is_node(one)))
-            tried = (self._converted(value, one) for one in variants)
-            return next((one for one in tried if one is not NOTHING), NOTHING)
-        if isinstance(kind, DeclaredEnum) and not kind.has(found):
-            return self._member(value, kind.members)
-        if isinstance(kind, DeclaredRecord) and isinstance(value, tuple | HashableMap):
-            given = dict(value.pairs) if isinstance(value, HashableMap) else None
-            items = [given.get(name) for name in kind.fields] if given is not None else value
-            assert not isinstance(items, HashableMap)
-            if len(items) != len(kind.fields):
-                return NOTHING
-            parts = tuple(map(self._converted, items, kind.fields.values()))
-            found = NOTHING if any(one is NOTHING for one in parts) else kind.made(parts)
-        elif isinstance(kind, DeclaredCollection) and isinstance(value, tuple | frozenset):
-            parts = tuple(self._converted(one, kind.element) for one in value)
-            found = NOTHING if any(one is NOTHING for one in parts) else kind.cls(parts)
-        elif isinstance(kind, DeclaredMap) and isinstance(value, HashableMap):
-            pairs = sorted(value.pairs, key=shown)
-            found = {self._key(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
-            found = NOTHING if NOTHING in (*found, *found.values()) else found
-        return found if found is not NOTHING and kind.has(found) else NOTHING
-
-    def _key(self, key: Any, kind: DeclaredType) -> Any:
-        """The spec's value for the key of a map, which JSON has made a text."""
-        parsed = _parsed(key)
-        found = self._converted(parsed if parsed in self._nodes.values() else key, kind)
-        return self._converted(parsed, kind) if found is NOTHING else found
-
-    def _member(self, value: Any, members: Sequence[Any]) -> Any:
-        """A member by its name or value. A node stands for its name, or for any one value."""
-        found = self._enumerated(value, [one for one in members if isinstance(one, Enum)])
-        if found is not NOTHING or value is None or isinstance(value, StrictEqualityValue):
-            return found
-        nodes = [one for one in members if isinstance(one, Node)]
-        own = [one for one in nodes if self._nodes.get(one, one.name) == value]
-        for one in own or [one for one in nodes if one not in self._nodes]:
-            self._nodes[one] = value
-            return one
-        return NOTHING
-
-    def _enumerated(self, value: Any, members: Sequence[Enum]) -> Any:
-        """The one member that a value names: exactly, else by its value, else in another case."""
-        text = value.lower() if isinstance(value, str) else NOTHING
-        found = (
-            [one for one in members if one.name == value]
-            or [one for one in members if self._same(one.value, value)]
-            or [one for one in members if str(one.name).lower() == text]
-        )
-        return found[0] if found else NOTHING
 
     def identity(self, one: Operation) -> Hashable:
         """The process counts only for an action that takes it."""
@@ -329,52 +318,18 @@ class SpecModel(SequentialModel):
         if result is True and one.result == one.value and one.value not in (None, TRUE, FALSE):
             kind = self._returns[self._action(one)]
             return kind is ANYTHING or not kind.has(_python(one.result))
-        return result is NOTHING or self._same(result, one.result)
-
-    def _same(self, ours: Any, theirs: Any) -> bool:
-        """True if a value of the spec is one of the history, which may lack sets and enums."""
-        if isinstance(ours, Enum):
-            return self._enumerated(theirs, [*type(ours).__members__.values(), ours]) is ours
-        items = ours._asdict() if hasattr(ours, "_asdict") else _fields(ours)
-        if items is not None and isinstance(theirs, HashableMap):
-            return self._paired(items.items(), theirs.pairs, self._same_key)
-        if isinstance(ours, frozenset) and isinstance(theirs, tuple | frozenset):
-            return self.answer(ours) == frozenset(theirs) or self._paired(
-                [(one, None) for one in ours], [(one, None) for one in theirs], self._same
-            )
-        if items is not None and not isinstance(ours, Mapping):
-            ours = tuple(items.values())  # A record may be a list, as it may in a call.
-        if isinstance(ours, tuple) and isinstance(theirs, tuple):
-            return len(ours) == len(theirs) and all(map(self._same, ours, theirs))
-        return bool(self.answer(ours) == theirs)
-
-    def _same_key(self, ours: Any, theirs: Any) -> bool:
-        return self._same(ours, theirs) or self._same(ours, _parsed(theirs))
-
-    def _paired(self, ours: Pairs, theirs: Pairs, same_key: Callable[[Any, Any], bool]) -> bool:
-        """True if each of our keys, with its value, has one of theirs to itself."""
-        if len(ours) != len(theirs):
+        if result is NOTHING or self._values.stands_for(self._item(one.result), result):
+            return True
+        if not self._typed_answers:
             return False
-        left: dict[Any, list[tuple[Any, Any]]] = defaultdict(list)
-        for pair in theirs:
-            left[_parsed(pair[0])].append(pair)
-        for key, value in ours:
-            plain = isinstance(key, int | str | Node) and not isinstance(key, Enum)
-            groups = [left[_parsed(self.answer(key))]] if plain else left.values()
-            for group, pair in ((some, one) for some in groups for one in some):
-                if same_key(key, pair[0]) and self._same(value, pair[1]):
-                    group.remove(pair)
-                    break
-            else:
-                return False
-        return True
+        return bool(self._typed_answers.get((self._action(one), one.result), NOTHING) == result)
 
     def answer(self, ours: Any) -> Any:
         """A result as a value of the history."""
         if ours is NOTHING:
             return ours
         if isinstance(ours, Node):
-            return self._nodes.get(ours, ours.name)
+            return frozen(self._values.aliases.get(ours, ours.name))
         if (items := _fields(ours)) is not None:
             pairs = (tuple(self.answer(x) for x in pair) for pair in items.items())
             return HashableMap(frozenset(pairs))
@@ -409,18 +364,22 @@ class SpecModel(SequentialModel):
 
 def _python(value: Any) -> Any:
     """A value of the history as a spec takes it, if no type says more."""
+    if isinstance(value, tuple):
+        return value if SCALARS.issuperset(map(type, value)) else tuple(map(_python, value))
     if isinstance(value, HashableMap):
-        return {_python(key): _python(one) for key, one in sorted(value.pairs, key=shown)}
-    if isinstance(value, tuple | frozenset):
-        return type(value)(map(_python, value))
+        pairs = [_python(pair) for pair in sorted(value.pairs, key=shown)]
+        return _gathered(dict, pairs, "#map")
+    if isinstance(value, frozenset):
+        return _gathered(frozenset, list(map(_python, value)), "#set")
     return thawed(value)
 
 
-def _parsed(key: Any) -> Any:
-    """The value that a key stands for, if JSON has had to write it as text."""
-    with suppress(ValueError, RecursionError):
-        return frozen(json.loads(key)) if isinstance(key, str) else key
-    return key
+def _gathered(cls: type, items: list[Any], tag: str) -> Any:
+    """A dict or a set. ITF's form stands in if Python cannot hash its keys or keep them apart."""
+    with suppress(TypeError):
+        if len(made := cls(items)) == len(items):
+            return made
+    return {tag: items}
 
 
 def _texts(values: Iterable[Any]) -> Iterator[str]:
@@ -437,6 +396,8 @@ def _has_form(kind: DeclaredType, value: Any) -> bool:
 
     A value beyond a bound has the form: it is a wrong answer, and not wrong input.
     """
+    if isinstance(value, HashableMap) and table.integer(_python(value)) is not None:
+        value = table.integer(_python(value))
     if isinstance(kind, DeclaredUnion):
         return any(_has_form(one, value) for one in kind.variants)
     if isinstance(kind, DeclaredRecord | DeclaredCollection | DeclaredMap):
@@ -445,10 +406,6 @@ def _has_form(kind: DeclaredType, value: Any) -> bool:
         forms = {type(one) for one in kind.members}
         return type(_python(value)) in forms or not forms <= {bool, type(None), int, str}
     return type(value) is int if isinstance(kind, DeclaredInt) else kind.has(_python(value))
-
-
-def _is_node(kind: DeclaredType) -> bool:
-    return isinstance(kind, DeclaredEnum) and all(isinstance(one, Node) for one in kind.members)
 
 
 def _fields(value: Any) -> Mapping[Any, Any] | None:

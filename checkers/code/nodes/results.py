@@ -64,6 +64,8 @@ class ClaimCoverage:
     has_progress_rule: bool = False
     is_progress_judged: bool = False
     """True if the reported variables suffice for some rule of progress."""
+    ambiguous: tuple[str, ...] = ()
+    """The guesses about reported values that have two readings."""
 
 
 @dataclass(frozen=True)

@@ -36,6 +36,7 @@ from quorate.language.ir.types import (
     UnionType,
 )
 from quorate.language.retries import with_capacity
+from quorate.language.spellings import table
 from quorate.language.values.core import Value
 from quorate.language.values.frozen_dicts import FrozenDict
 from quorate.support.errors import UsageError
@@ -143,6 +144,8 @@ class LogEvent:
     time: tuple[float, float] | None = None
     unmodelled: str = ""
     run: str = ""
+    ambiguous: tuple[str, ...] = ()
+    """The guesses about spellings that occur in this line for the first time."""
 
     def admits(self, state: tuple[Value, ...]) -> bool:
         """True if a state matches the values logged after the event."""
@@ -284,14 +287,16 @@ class _EventReader:
             raise _refusal(where, error) from error
         if item is None:
             return
-        if type(item.get("node")) is int and self._instance.universe.of_tla:
-            item = {**item, "node": str(item["node"])}
+        if type(item.get("node")) is int:
+            item = {**item, "node": self._numbered(item["node"], where)}
         name = item.get("event")
         node = item.get("node", "")
         if not isinstance(name, str):
             raise fail(f"{where}, event", "the name of an event", name)
         if not isinstance(node, str):
             raise fail(f"{where}, node", "the name of a node", node)
+        notes = self._values.ambiguities.notes
+        known = len(notes)
         actions = self._named(self._map.events.get(name, name), where)
         candidates = tuple(self._candidate(one, item, where) for one in actions)
         unseen = self._named(self._map.before.get(name, ()), where)
@@ -301,7 +306,21 @@ class _EventReader:
         time = _time(item, where)
         unmodelled = str(item.get("unmodelled") or "")
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
-        yield LogEvent(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
+        ambiguous = tuple(notes.values())[known:] if notes else ()
+        yield LogEvent(
+            place[1], name, node, candidates, before, told, clock, time, unmodelled, run, ambiguous
+        )
+
+    def _numbered(self, number: int, where: str) -> str:
+        """The name of an event's node. Its number is enough if only one sort has such a node."""
+        if self._instance.universe.of_tla:
+            return str(number)
+        sorts = self._instance.universe.nodes.values()
+        names = [found.name for nodes in sorts if (found := table.node(number, nodes))]
+        if len(names) != 1:
+            allowed = " or ".join(names) or "the name of a node, or its number from 1"
+            raise fail(f"{where}, node", allowed, number)
+        return names[0]
 
     def _named(self, actions: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (actions,) if isinstance(actions, str) else actions

@@ -1,45 +1,35 @@
 """Patterns: values that a log line gives in full or in part.
 
+A whole value is written as the table of spellings has it. These forms give a part of one:
+
 | type | as JSON |
 | --- | --- |
-| bool, int | `true`, `3` |
-| enumeration, node | its name; of a member also its value |
-| option | `null`, or the value |
-| record | an object; fields that are left out may be anything |
-| union | such an object if all fields tell which record it is; `{"tag": ..., "value": ...}` |
-| set, bag | an array; `{"includes": [...]}`: perhaps there are others; `{"adds": [...]}` |
-| sequence | an array, or `{"length": 3, "last": ...}`: either or both |
-| map | an object by name of the key, or `{"#map": [[key, value], ...]}`; keys may be left out |
+| record, map | an object; fields and keys that are left out may be anything |
+| set, bag | `{"includes": [...]}`: perhaps there are others; `{"adds": [...]}` |
+| sequence | `{"length": 3, "last": ...}`: either or both |
 | any | `{"any_of": [...]}`: one of these |
 
 What an event `adds` to a set is there afterwards, and this event has put it there, whether it was
 there before or not: a message that is sent once more.
-
-The forms of ITF are read as well: `{"#bigint": "3"}`, `{"#set": [...]}`, `{"tag": "Some", ...}`.
 """
 
 from __future__ import annotations
 
-import contextlib
-import math
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from enum import Flag
-from functools import reduce
-from operator import or_
+from typing import Any
 
 from quorate.language.ir import types
 from quorate.language.ir.capacity import admits
-from quorate.language.ir.dicts import is_ordered
-from quorate.language.ir.unions import INFINITY, content, family, is_variant
-from quorate.language.schema.recursive_records import require_capacity
-from quorate.language.values.core import FrozenBag, FrozenMap, Text, Value
-from quorate.language.values.enums import members_of
+from quorate.language.ir.unions import SEQUENCES, SETS, content, family
+from quorate.language.spellings import table
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Text, Value
 from quorate.language.values.frozen_dicts import CLASSES
 from quorate.language.values.tuples import field_value
 from quorate.language.values.universe import Universe
-from quorate.traces.itf.values import Json, fail, integer, pairs, scalar, without_payload
+from quorate.traces.interchange.typed import Keyed, TypedReader
+from quorate.traces.itf.values import Json, fail
 from quorate.traces.trace import TraceError
 
 from .persistent import LargeBag, record, settled
@@ -198,80 +188,57 @@ def counted_from_zero(item: Json, names: Collection[str]) -> str:
     )
 
 
-class PatternParser:
-    """Parses JSON into patterns, directed by types. Raises TraceError with the position."""
+_PARTIAL = frozenset(
+    {FieldsPattern, SequenceEndPattern, SubsetPattern, OneOfPattern, NotNonePattern}
+)
+
+
+def _pattern(value: Value) -> Pattern:
+    """The pattern for a whole value. One for a part of a value stays as it is."""
+    pattern: Pattern = value if type(value) in _PARTIAL else ExactPattern(value)
+    return pattern
+
+
+def _are_whole(values: Collection[Value]) -> bool:
+    return _PARTIAL.isdisjoint(map(type, values))
+
+
+class PatternParser(TypedReader):
+    """Parses JSON into patterns, directed by types. Raises TraceError with the position.
+
+    Within it, a value stands for itself, and only a part of one is a pattern.
+    """
 
     def __init__(self, universe: Universe) -> None:
-        self.universe = universe
+        super().__init__(universe)
         self._nodes = {
             sort: {node.name: node for node in nodes} for sort, nodes in universe.nodes.items()
         }
-        self._plain: dict[tuple[int, int | str], tuple[Pattern, types.Type]] = {}
-        self._members: dict[str, dict[str, Value]] = {}
-        self._numbers: dict[str, dict[int, Value]] = {}
-        for name, members in universe.enums.items():
-            values = {one.value: one for one in members if isinstance(one.value, str)}
-            self._members[name] = values | members_of(members)
-            every = members_of(members).values()
-            self._numbers[name] = {one.value: one for one in every if type(one.value) is int}
+        self._plain: dict[tuple[int, int | str], tuple[Pattern, Value, types.Type]] = {}
 
     def read(self, item: Json, kind: types.Type, where: str) -> Pattern:
         """Parse an item as a pattern for this type."""
-        if type(item) in (int, str):  # A log repeats the same few names and numbers.
-            key = id(kind), item
-            if key not in self._plain:
-                self._plain[key] = self._read(item, kind, where), kind  # kept, so the id stays
-            return self._plain[key][0]
-        return self._read(item, kind, where)
+        if type(item) in (int, str) and (known := self._plain.get((id(kind), item))):
+            return known[0]
+        return _pattern(self.value(item, kind, where))
 
-    def _read(self, item: Json, kind: types.Type, where: str) -> Pattern:
+    def value(self, item: Json, kind: types.Type, where: str) -> Value:
+        """See `TypedReader`."""
+        if type(item) in (int, str):  # A log repeats the same few names and numbers.
+            if known := self._plain.get((id(kind), item)):
+                return known[1]
+            notes = len(self.ambiguities.notes)
+            value = super().value(item, kind, where)
+            if len(self.ambiguities.notes) == notes:  # A note may yet be taken back.
+                self._plain[id(kind), item] = _pattern(value), value, kind  # kept, so the id stays
+            return value
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
             return OneOfPattern(tuple(self.read(one, kind, where) for one in item["any_of"]))
-        match kind:
-            case types.DictType():
-                return self._map(item, kind, where)
-            case types.RecordType():
-                return self._record(item, kind, where)
-            case types.BoolType() | types.IntType():
-                return ExactPattern(scalar(item, kind, where))
-            case types.EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
-                return ExactPattern(self._numbers[name][item])
-            case types.EnumType("str", members) if isinstance(item, str) and admits(members, item):
-                return ExactPattern(Text(item))
-            case types.EnumType(name) if (flag := self._flag(item, name)) is not None:
-                return ExactPattern(flag)
-            case types.EnumType() | types.NodeType():
-                names = self.names(kind)
-                if not isinstance(item, str) or item not in names:
-                    if hint := isinstance(kind, types.NodeType) and counted_from_zero(item, names):
-                        raise TraceError(f"{where}: no node {item!r}{hint}")
-                    raise fail(where, "one of " + ", ".join(names), item)
-                return ExactPattern(names[item])
-            case types.OptionType(inner):
-                return self._option(item, inner, where)
-            case types.UnionType(variants):
-                return self._union(item, variants, where)
-            case types.MapType():
-                return self._map(item, kind, where)
-        return self._collection(item, kind, where)
+        return self._readers[type(kind)](item, kind, where)
 
-    def _flag(self, item: Json, name: str) -> Flag | None:
-        """The combination that `"W|R"` or `["R", "W"]` stands for, if the type is a Flag."""
-        cls = self.universe.enums.get(name)
-        parts = item.split("|") if isinstance(item, str) else item
-        if not (cls and issubclass(cls, Flag) and isinstance(parts, list)):
-            return None
-        if not all(isinstance(one, str) and one in cls.__members__ for one in parts):
-            return None
-        return reduce(or_, (cls[one] for one in parts), cls(0))
-
-    def names(self, kind: types.EnumType | types.NodeType) -> dict[str, Value]:
-        """The members of an enumeration or the nodes of a sort, by all their names."""
-        if isinstance(kind, types.NodeType):
-            return self._nodes[kind.sort.name]
-        if types.is_string(kind):
-            return {text: Text(text) for text in kind.members}
-        return self._members[kind.name]
+    def names(self, kind: types.NodeType) -> dict[str, Node]:
+        """The nodes of a sort, by name."""
+        return self._nodes[kind.sort.name]
 
     def receiver(self, kind: types.Type) -> types.NodeType | None:
         """The type of the node that a message goes `to`: all kinds of it, if there are several."""
@@ -299,143 +266,96 @@ class PatternParser:
         assert told is not None
         return told
 
-    def _option(self, item: Json, inner: types.Type, where: str) -> Pattern:
-        tagged = isinstance(item, dict) and set(item) == {"tag", "value"}
-        if item is None or (tagged and item["tag"] in ("Nothing", "None")):
-            return ExactPattern(None)
-        if tagged and item["tag"] == "Some":
-            item = item["value"]
-            if isinstance(item, list) and len(item) == 1:  # as ITF has it
-                (item,) = item
-        told = self.read(item, inner, where)
-        return told if isinstance(told, ExactPattern) else NotNonePattern(told)
+    def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
+        """A type of strings that can grow takes a string as it is, in whatever case."""
+        if types.is_string(kind) and isinstance(item, str) and admits(kind.members, item):
+            return Text(item)
+        return super()._member(item, kind, where)
 
-    def _record(self, item: Json, kind: types.RecordType, where: str) -> Pattern:
-        names = dict(kind.fields)
-        if issubclass(self.universe.records.get(kind.name, object), tuple):
-            item = item.get("#tup", item) if isinstance(item, dict) else item
-            if isinstance(item, list) and len(item) == len(names):
-                item = dict(zip(names, item, strict=True))
-            elif types.is_tuple(kind):
-                raise fail(where, f"an array of {len(names)}", item)
-        if not names and without_payload(item):
-            item = {}
-        if not isinstance(item, dict) or not item.keys() <= names.keys():
-            allowed = f"fields among {', '.join(names)}" if names else "no fields"
-            raise fail(f"{where}, {kind.name}", f"an object with {allowed}", item)
-        parts = {one: self.read(item[one], names[one], f"{where}.{one}") for one in item}
+    def _node(self, item: Json, sort: types.NodeSort, where: str) -> Node:
+        if (node := table.node(item, self.universe.nodes[sort.name])) is not None:
+            return node
+        names = self._nodes[sort.name]
+        if hint := counted_from_zero(item, names):
+            raise TraceError(f"{where}: no node {item!r}{hint}")
+        raise fail(where, f"one of {', '.join(names)}, or its number from 1", item)
+
+    def _option(self, item: Json, inner: types.Type, where: str) -> Value:
+        value = super()._option(item, inner, where)
+        return NotNonePattern(value) if type(value) in _PARTIAL else value
+
+    def _one_of(self, item: Json, found: Sequence[tuple[types.RecordType | None, Value]]) -> Value:
+        """An array may be a tuple or a set."""
+        boxes = [
+            _pattern(value)
+            for variant, value in found
+            if variant and family(content(variant)) in (SEQUENCES, SETS)
+        ]
+        return OneOfPattern(tuple(boxes)) if isinstance(item, list) and len(boxes) > 1 else None
+
+    def _element(self, item: Json, kind: types.Type, where: str) -> Value:
+        value = self.value(item, kind, where)
+        if type(value) in _PARTIAL:
+            raise fail(where, 'a complete value; for a subset write {"includes": [...]}', item)
+        return value
+
+    def _key(self, name: Json, kind: types.Type, where: str, *, is_in_object: bool) -> Value:
+        is_name = type(kind) is types.NodeType and type(name) is str
+        if is_name and (known := self._plain.get((id(kind), name))):
+            return known[1]
+        return super()._key(name, kind, where, is_in_object=is_in_object)
+
+    def _made_record(self, kind: types.RecordType, fields: dict[str, Value], where: str) -> Value:
         python = self.universe.records[kind.name]
-        exact = {n: one.value for n in names if isinstance(one := parts.get(n), ExactPattern)}
-        if len(exact) == len(names):
-            return ExactPattern(record(python, exact))
-        return FieldsPattern(tuple(parts.items()), python)
+        if len(fields) == len(kind.fields) and _are_whole(fields.values()):
+            return record(python, fields)
+        return FieldsPattern(tuple((name, _pattern(x)) for name, x in fields.items()), python)
 
-    def _union(self, item: Json, variants: tuple[types.RecordType, ...], where: str) -> Pattern:
-        if INFINITY in variants and item in (math.inf, "inf", "Infinity"):
-            return self._record({}, INFINITY, where)
-        if INFINITY in variants and isinstance(item, float) and item.is_integer():
-            item = int(item)
-        if isinstance(item, int | str):  # NOTE(mixed): a name is a node's if there is such a node.
-            for plain in sorted(filter(is_variant, variants), key=lambda one: one.name == "Text"):
-                if isinstance(item, int) == (plain.name in ("int", "bool")):
-                    with contextlib.suppress(TraceError):
-                        return self.read(item, content(plain), where)
-        if isinstance(item, list):
-            boxes: list[Pattern] = []
-            for box in (one for one in variants if family(content(one))):
-                with contextlib.suppress(TraceError):
-                    boxes.append(self._record({"real": item}, box, where))
-            if boxes:  # An array may be a tuple or a set.
-                return boxes[0] if len(boxes) == 1 else OneOfPattern(tuple(boxes))
-        fitting = variants
-        if isinstance(item, dict) and set(item) == {"tag", "value"}:
-            fitting = tuple(one for one in variants if one.name == item["tag"])
-            item = item["value"]
-        elif isinstance(item, dict):
-            fitting = tuple(one for one in variants if set(item) == {n for n, _ in one.fields})
-        if len(fitting) != 1:
-            names = ", ".join(one.name for one in variants)
-            raise fail(where, f'{{"tag": ..., "value": ...}} with one of {names}', item)
-        return self._record(item, fitting[0], where)
+    def _map(self, item: Json, kind: Keyed, where: str) -> Value:
+        """Only an object may leave keys out. A shorter list would not say which they are."""
+        is_listed = type(kind) is types.MapType and (type(item) is not dict or "#tup" in item)
+        pairs = table.listed_entries(item) if is_listed else None
+        if pairs is not None and len(pairs) != (count := types.cardinality(kind.key)):
+            raise fail(where, f"an object, or an array of {count}", item)
+        return super()._map(item, kind, where)
 
-    def _map(self, item: Json, kind: types.MapType | types.DictType, where: str) -> Pattern:
-        if isinstance(item, list) and is_ordered(kind):
-            item = {"#map": [one.get("#tup") if isinstance(one, dict) else one for one in item]}
-        if isinstance(item, dict) and "#map" not in item:
-            entries = [(self._key(key, kind.key), item[key]) for key in item]
-        else:
-            entries = pairs(item, where, "an object, or a map")
-        parts: dict[Value, Pattern] = {}
-        for key, value in entries:
-            place = f"{where}[{key}]"
-            told = self.read(key, kind.key, place)
-            if not isinstance(told, ExactPattern):
-                raise fail(place, "a whole key", key)
-            parts[told.value] = self.read(value, kind.value, place)
-        exact = {key: one.value for key, one in parts.items() if isinstance(one, ExactPattern)}
+    def _made_map(self, kind: Keyed, entries: dict[Value, Value], where: str) -> Value:
+        is_whole = _are_whole(entries.values())
         if isinstance(kind, types.DictType):  # A key that is left out is absent.
-            if len(exact) < len(parts):
-                raise fail(where, "a dict with whole values", item)
-            return ExactPattern(CLASSES[kind.name].of(exact))
-        if len(exact) == len(parts) == types.cardinality(kind.key):
-            return ExactPattern(settled(FrozenMap(exact)))
-        return FieldsPattern(tuple(parts.items()), None)
+            if not is_whole:
+                raise TraceError(f"{where}: expected a dict with whole values")
+            return CLASSES[kind.name].of(entries)
+        if is_whole and len(entries) == types.cardinality(kind.key):
+            return settled(FrozenMap(entries))
+        return FieldsPattern(tuple((key, _pattern(x)) for key, x in entries.items()), None)
 
-    def _key(self, name: str, kind: types.Type) -> Json:
-        """The key that the name in an object stands for."""
-        is_unknown = isinstance(kind, types.EnumType) and name not in self.names(kind)
-        if (isinstance(kind, types.IntType) or is_unknown) and name.removeprefix("-").isdecimal():
-            return int(name)
-        truths = {"true": True, "false": False} if isinstance(kind, types.BoolType) else {}
-        return truths.get(name, name)
+    def _collection(self, item: Json, kind: types.Collection, where: str) -> Value:
+        part = self._part(item, kind, where) if isinstance(item, dict) else None
+        return part or super()._collection(item, kind, where)
 
-    def _collection(
-        self, item: Json, kind: types.SetType | types.SeqType | types.BagType, where: str
-    ) -> Pattern:
-        require_capacity(kind)
-        if isinstance(item, dict):
-            part = self._part(item, kind, where)
-            if part is not None:
-                return part
-            if isinstance(kind, types.BagType) and "#map" in item:
-                item = list(_copies(pairs(item, where, "a bag"), kind, where))
-            elif len(item) == 1:
-                item = item.get("#set", item.get("#tup", item))
-        elements = list(self._elements(item, kind.element, where))
-        values = [one.value for one in elements if isinstance(one, ExactPattern)]
-        if len(values) < len(elements):
-            raise fail(where, 'complete elements; for a subset write {"includes": [...]}', item)
+    def _made_collection(self, kind: types.Collection, items: Collection[Value], where: str) -> Any:
         if isinstance(kind, types.SeqType):
-            return ExactPattern(settled(tuple(values)))
-        bag = isinstance(kind, types.BagType)
-        return ExactPattern(settled(FrozenBag(Counter(values)) if bag else frozenset(values)))
+            return settled(tuple(items))
+        is_bag = isinstance(kind, types.BagType)
+        return settled(FrozenBag(Counter(items)) if is_bag else frozenset(items))
 
-    def _part(
-        self, item: dict[str, Json], kind: types.SetType | types.SeqType | types.BagType, where: str
-    ) -> Pattern | None:
+    def _part(self, item: dict[str, Json], kind: types.Collection, where: str) -> Pattern | None:
         """The pattern of a partly logged collection, or None if it is logged in full."""
         if isinstance(kind, types.SeqType) and item.keys() <= {"length", "last"}:
-            length = integer(item["length"], f"{where}, length") if "length" in item else None
+            length = table.integer(item.get("length"))
+            if length is None and "length" in item:
+                raise fail(f"{where}, length", "an integer", item["length"])
             last = None
             if "last" in item:
                 last = self.read(item["last"], kind.element, f"{where}, last")
             return SequenceEndPattern(length, last)
         if not isinstance(kind, types.SeqType) and item.keys() in ({"includes"}, {"adds"}):
-            ((key, elements),) = item.items()
-            told = tuple(self._elements(elements, kind.element, where))
-            return SubsetPattern(told, added=key == "adds")
+            ((key, items),) = item.items()
+            if (elements := table.elements(items)) is None:
+                raise fail(where, "an array", items)
+            told = (
+                self.read(element, kind.element, f"{where}, element {number}")
+                for number, element in enumerate(elements)
+            )
+            return SubsetPattern(tuple(told), added=key == "adds")
         return None
-
-    def _elements(self, items: Json, kind: types.Type, where: str) -> Iterator[Pattern]:
-        if not isinstance(items, list):
-            raise fail(where, "an array", items)
-        for number, one in enumerate(items):
-            yield self.read(one, kind, f"{where}, element {number}")
-
-
-def _copies(counted: list[tuple[Json, Json]], kind: types.BagType, where: str) -> Iterator[Json]:
-    """The elements of a bag, repeated by their logged counts."""
-    for one, copies in counted:
-        if not 1 <= integer(copies, where) <= kind.copies:
-            raise fail(where, f"1 to {kind.copies} copies", copies)
-        yield from [one] * integer(copies, where)

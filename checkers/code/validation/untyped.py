@@ -9,9 +9,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
+from quorate.language.spellings import table
+from quorate.language.spellings.ambiguities import Ambiguities
+from quorate.language.spellings.matching import Matcher
+from quorate.language.spellings.table import tagged
 from quorate.language.values.core import FrozenBag, Node, Value
 from quorate.language.values.enums import name_of
-from quorate.language.values.frozen_dicts import FrozenDict
+from quorate.language.values.frozen_dicts import FrozenDict, OrderedItems
 from quorate.language.values.tla import TlaSequence, TlaValue, tla_function
 from quorate.traces.formatting import is_record, record_fields, record_name
 from quorate.traces.itf.values import Json
@@ -21,10 +25,11 @@ from quorate.traces.plain_values import (
     elements_of,
     entries_of,
     stands_for,
-    untagged,
 )
+from quorate.traces.trace import TraceError
 
 _NO_NAME = re.compile(r"any_of|includes|adds|length|last|true|false|#\w+|-?\d+")
+_SCALARS = Matcher(Ambiguities(TraceError))
 
 
 @dataclass(frozen=True, eq=False)
@@ -47,47 +52,61 @@ class OwnEntry(dict[str, Json]):
 
 def matches(item: Json, value: Value) -> bool:
     """True if some JSON describes a value, in full or in part."""
+    if type(item) is int and type(value) is int:
+        return item == value
+    if type(item) is str and isinstance(value, Node) and item == value.name:
+        return True
     if (options := _listed(item, "any_of")) is not None:
         return any(matches(option, value) for option in options)
-    if _is_variant(item) and not isinstance(value, TlaValue) and _is_tagged(item, value):
+    may_be_option = table.is_variant(item) and value is not None and not isinstance(value, TlaValue)
+    if may_be_option and any(x is not item and matches(x, value) for x in table.contents(item)):
         return True
+    if isinstance(value, TlaValue) and isinstance(value, str | Node):
+        return stands_for(item, value)
     if isinstance(value, Enum):
-        return type(item) is not bool and item in (name_of(value), value.value)
-    if value is None or isinstance(value, float):
-        return item == value or (value is not None and item == str(float(value)))
-    if isinstance(value, int | str | Node):
-        return (item is not None or isinstance(value, TlaValue)) and stands_for(item, value)
+        return _is_member(item, value)
+    if value is None or isinstance(value, int | float | str | Node):
+        return _SCALARS.stands_for(item, value) or _is_written_float(item, value)
+    if is_record(value) and not isinstance(value, TlaValue):
+        return _has_fields(item, value)
     if (some := _some_elements(item, value)) is not None:
         return _includes(value, some)
     if isinstance(value, frozenset):
         elements = elements_of(item)
         return elements is not None and cover_each_other(elements, value, matches)
-    if isinstance(value, FrozenBag) and isinstance(item, list):
-        return len(item) == sum(value.values()) and _includes(value, item)
+    if isinstance(value, FrozenBag) and (copies := elements_of(item)) is not None:
+        return len(copies) == sum(value.values()) and _includes(value, copies)
     if isinstance(value, tuple) and not is_record(value):
         if isinstance(item, dict) and item and item.keys() <= {"length", "last"}:
             return _ends_so(item, value)
-        if isinstance(elements := untagged(item, "#tup"), list):
-            return len(elements) == len(value) and all(map(matches, elements, value))
+        is_function = isinstance(value, TlaValue) or not item or table.is_unordered(item)
+        if (parts := table.row(item) if is_function else table.sequence(item)) is not None:
+            return len(parts) == len(value) and all(map(matches, parts, value))
     return _has_entries(item, value)
 
 
 def _listed(item: Json, key: str) -> list[Json] | None:
-    inner = untagged(item, key)
+    inner = tagged(item, key)
     return inner if inner is not item and isinstance(inner, list) else None
 
 
-def _is_variant(item: Json) -> bool:
-    return isinstance(item, dict) and item.keys() == {"tag", "value"}
+def _is_member(item: Json, member: Enum) -> bool:
+    """Nothing can be noted here, so a name in another case has to have one reading."""
+    if type(item) is not bool and item in (name_of(member), member.value):
+        return True
+    return item is not None and table.members_in(type(member)).readings(item) == [member]
 
 
-def _is_tagged(item: Json, value: Value) -> bool:
-    tag = item["tag"]
-    if value is None:
-        return tag in ("Nothing", "None")
-    if tag == "Some":
-        return matches(item["value"], value) or matches(item["value"], (value,))
-    return tag == record_name(value) and matches(item["value"] or {}, value)
+def _is_written_float(item: Json, value: Value) -> bool:
+    return isinstance(value, float) and item in (value, str(float(value)))
+
+
+def _has_fields(item: Json, record: Value) -> bool:
+    fields = dict(record_fields(record))
+    if tagged(item, "#map") is not item or not isinstance(item, dict | list):
+        return _has_entries(item, record)
+    readings = table.record_form(record_name(record), tuple(fields)).readings(item)
+    return any(all(matches(x, fields[name]) for name, x in given.items()) for given in readings)
 
 
 def _some_elements(item: Json, value: Value) -> list[Json] | None:
@@ -118,8 +137,11 @@ def _ends_so(item: Json, sequence: tuple[Value, ...]) -> bool:
 
 
 def _has_entries(item: Json, value: Value) -> bool:
-    if is_record(value) and isinstance(untagged(item, "#tup"), list):
-        return isinstance(value, tuple) and matches(item, tuple(value))
+    if is_record(value) and table.row(item) is not None:
+        return False
+    pairs = table.ordered_entries(item) if isinstance(value, OrderedItems) else None
+    if pairs is not None:
+        return matches(list(pairs), tuple(value.items()))
     if (pairs := entries_of(item, value)) is None:
         return False
     parts = _parts_of(value)
@@ -149,8 +171,11 @@ def _parts_of(value: Value) -> Mapping[Value, Value]:
 
 def keys_named(keys: Iterable[Value], name: Json) -> Iterator[Value]:
     """The keys for which a name in the log stands. JSON writes numbers there as strings."""
+    others = [reading for reading in table.keys(name)[1:] if reading is not None]
     for key in keys:
-        if (isinstance(key, int) and name == str(key).lower()) or matches(name, key):
+        if matches(name, key) or (
+            not isinstance(key, str) and any(matches(x, key) for x in others)
+        ):
             yield key
 
 

@@ -73,6 +73,8 @@ class Validation:
     is_chosen: bool = False  # the order, by the user
     unverified: tuple[str, ...] = ()
     """The events that may not have added what they are logged to have added."""
+    ambiguous: tuple[str, ...] = ()
+    """The guesses about values that have two readings."""
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
@@ -83,7 +85,12 @@ class Validation:
             *OmissionKind.UNLOGGED_STATE.each(self.untold),
             *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
         ]
-        return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
+        guesses = OmissionKind.AMBIGUOUS_VALUE.each(self.ambiguous)
+        return (
+            *orders,
+            *guesses,
+            *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden),
+        )
 
 
 @with_more_capacity
@@ -119,7 +126,8 @@ def validate(
         unverified.update(found.unverified)
         if found.verdict is not Verdict.VALID:
             break
-    found = replace(found, unverified=tuple(sorted(unverified)))
+    ambiguous = tuple(note for event in events for note in event.ambiguous)
+    found = replace(found, unverified=tuple(sorted(unverified)), ambiguous=ambiguous)
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 

@@ -16,6 +16,8 @@ from ...collections.frozen import EmptyCollection, FrozenSeq, FrozenSet, Uniform
 from ...cpython.declared_types import DeclaredCollection, DeclaredMap
 from ...cpython.library import is_frozen
 from ...cpython.views import object_view
+from ...spellings import table
+from ...spellings.ambiguities import Likeness, likeness
 from ...values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...values.frozen_dicts import OrderedItems
 from ...values.reported import UNKNOWN, Unknown, has_unknown
@@ -24,16 +26,18 @@ from .live import Hidden, LiveMap, LiveSeq, LiveSet, PartialMap, PartialRecord, 
 from .protocol import WrongReport
 from .scalars import (
     Decoder,
+    IntDecoder,
     MemberDecoder,
     NodeDecoder,
     PayloadDecoder,
     UpperBound,
     VariableContext,
-    tagged,
 )
 
 ORDERED = list, tuple, Seq, deque, EmptyCollection
 UNORDERED = set, frozenset, Set
+_JSON = str, int, float, list, dict, type(None)
+_NAMED = NodeDecoder, MemberDecoder
 _MOST_REMEMBERED = 4096
 
 
@@ -95,10 +99,10 @@ class _CollectionDecoder(CachingDecoder):
         self._cls = declared.cls
         self._bound = UpperBound(context, declared.most, declared.written_bound)
 
-    def _elements(self, report: Any, classes: tuple[type, ...]) -> list[Value]:
-        if report is not None and not isinstance(report, classes):
+    def _elements(self, report: Any, spelled: Callable[[Any], Any]) -> list[Value]:
+        items = report if isinstance(report, ORDERED) else spelled(report)
+        if items is None:
             raise self.wrong(report)
-        items: Any = report or ()
         values: list[Value] = []
         try:
             values.extend(map(self.element.decode, items))
@@ -120,7 +124,11 @@ class SequenceDecoder(_CollectionDecoder):
     expected = "a list"
 
     def _decode(self, report: Any) -> Value:
-        return FrozenSeq(self._elements(tagged(report, "#tup"), ORDERED))
+        if type(report) is not list and table.is_unordered(report):
+            if type(report) is not dict:  # Python's set has no order that could be meant.
+                raise self.wrong(report)
+            self.context.ambiguities.note(report, "as a sequence in this order")
+        return FrozenSeq(self._elements(report, table.sequence))
 
     def _live(self, value: Value, *, private: bool) -> Any:
         if self.context.may_have_unknown or not self.element.is_own_object:
@@ -156,7 +164,7 @@ class SetDecoder(_CollectionDecoder):
         if isinstance(report, Set):  # A rule has added a few elements to a long history.
             known = report._items & self._decoded
             report = report._items - known
-        values = self._elements(tagged(report, "#set"), ORDERED + UNORDERED)
+        values = self._elements(report, table.elements)
         if self._has_unknown(values):
             return UNKNOWN
         self._decoded.update(values)
@@ -174,13 +182,17 @@ class BagDecoder(_CollectionDecoder):
 
     def _decode(self, report: Any) -> Value:
         pairs = pairs_of(report.frozen() if isinstance(report, Bag) else report)
-        if pairs is None:
-            counts = dict(Counter(self._elements(report, ORDERED)))
-        elif all(str(tagged(copies, "#bigint")).isdecimal() for _, copies in pairs):
-            counts = {self.element.decode_key(x): int(tagged(n, "#bigint")) for x, n in pairs}
+        if pairs is None or table.elements(report) is not None:
+            counts = dict(Counter(self._elements(report, table.elements)))
         else:
-            raise self.wrong(report)
+            counts = {self.element.decode_key(x): self._copies(report, n) for x, n in pairs}
         return UNKNOWN if self._has_unknown(counts) else FrozenBag(+Counter(counts))
+
+    def _copies(self, report: Any, copies: Any) -> int:
+        count = table.node_number(copies) if isinstance(copies, str) else table.integer(copies)
+        if count is None or count < 0:
+            raise self.wrong(report)
+        return count
 
     def _live(self, value: Value, *, private: bool) -> Any:
         bag: Bag[Any] = Bag()
@@ -188,13 +200,10 @@ class BagDecoder(_CollectionDecoder):
         return bag
 
 
-def pairs_of(report: Any) -> list[Any] | None:
-    """The items of a mapping or of ITF's `#map`; None for anything else."""
-    pairs = tagged(report, "#map")
-    if pairs is report:
-        return list(report.items()) if isinstance(report, dict | Map | Mapping) else None
-    is_valid = type(pairs) is list and all(type(pair) is list and len(pair) == 2 for pair in pairs)
-    return pairs if is_valid else None
+def pairs_of(report: Any) -> table.Pairs | None:
+    """The entries of a map, which may also be the library's; None for anything else."""
+    is_library = type(report) is not dict and isinstance(report, Map)
+    return list(report.items()) if is_library else table.entries(report)
 
 
 class MapDecoder(CachingDecoder):
@@ -240,15 +249,17 @@ class MapDecoder(CachingDecoder):
         return values.pop() if len(values) == 1 else UNKNOWN
 
     def _decode(self, report: Any) -> Value:
-        items = dict(self._defaults)
+        given: dict[Value, Value] = {}
+        has_typed_keys = self._key.has_variants and table.tagged(report, "#map") is not report
+        key_of = self._key.decode if has_typed_keys else self._key.decode_key
         for name, item in self._pairs(report):
             try:
-                key = self._key.decode_key(name)
-                value = self.value.decode(item)
+                self.context.ambiguities.put(given, key_of(name), self.value.decode(item))
             except WrongReport as error:
                 raise error.inside(f"[{name}]") from None
-            if key in items or self._default is UNKNOWN or value != self._default:
-                items[key] = value
+        items = self._defaults | given
+        if len(items) > len(self._defaults) and self._default is not UNKNOWN:
+            items = {k: v for k, v in items.items() if k in self._defaults or v != self._default}
         self._bound.cover(len(items))
         if self._declared.is_library and len(items) > len(self._defaults):
             items = {key: items[key] for key in sorted(items, key=order_key)}
@@ -261,9 +272,21 @@ class MapDecoder(CachingDecoder):
             return ()
         if isinstance(report, UniformMap):
             return [(key, report.value) for key in self.keys]
-        is_by_node = isinstance(self._key, NodeDecoder)
-        if is_by_node and isinstance(report, list | tuple) and len(report) == len(self.keys):
-            return zip(self.keys, report, strict=True)
+        if self._declared.cls is OrderedDict and (pairs := table.ordered_entries(report)):
+            return pairs
+        if (pairs := table.listed_entries(report)) is None:
+            raise self.wrong(report)
+        return self._numbered(report, pairs) if pairs else ()
+
+    def _numbered(self, report: Any, listed: table.Pairs) -> Iterable[Any]:
+        """A list has a value for each node or each key of a `Map`. A dict's keys count from 1."""
+        is_by_number = isinstance(self._key, IntDecoder)
+        if is_by_number and not self._declared.is_library:
+            if self._declared.key.has(0):
+                self.context.ambiguities.note(report, "with keys from 1, but they may begin at 0")
+            return listed
+        if (is_by_number or isinstance(self._key, NodeDecoder)) and len(listed) == len(self.keys):
+            return zip(self.keys, (item for _, item in listed), strict=True)
         raise self.wrong(report)
 
     def _live(self, value: Value, *, private: bool) -> Any:
@@ -308,8 +331,18 @@ class RecordDecoder(CachingDecoder):
             return f"a list of {len(self.fields)}"
         return f"{self.cls.__name__}({', '.join(self.fields)})"
 
+    @cached_property
+    def form(self) -> table.RecordForm:
+        """The spellings of the class."""
+        return table.RecordForm("" if self.cls is tuple else self.cls.__name__, self.fields)
+
     def _decode(self, report: Any) -> Value:
-        given = self._given(report)
+        readings = self._readings(report)
+        if len(readings) == 1:
+            return self._made(report, readings[0])
+        return self.context.ambiguities.choose(report, readings, partial(self._made, report))
+
+    def _made(self, report: Any, given: table.Fields) -> Value:
         values = {}
         for name, decoder in self.fields.items():
             try:
@@ -324,28 +357,25 @@ class RecordDecoder(CachingDecoder):
             return assembled(Row if self.cls is tuple else self.cls, values.values())
         return object_view(self.cls.__name__, values)
 
-    def _given(self, report: Any) -> Mapping[Any, Any]:
-        report = tagged(report, "#tup")
-        if type(report) is dict and report.get("tag") == self.cls.__name__:
-            report = report.get("value") or {}
-        if isinstance(report, Mapping) and self.cls is not tuple:
-            for name in report:
-                if name not in self.fields:
-                    advice = suggestion(str(name), self.fields)
-                    raise self.wrong(report, advice or f"there is no field {name!r}")
-            return report
-        has_attributes = all(hasattr(report, str(name)) for name in self.fields)
-        if has_attributes and type(report).__module__ != "builtins":
-            return {name: getattr(report, name) for name in self.fields}
-        if isinstance(report, ORDERED) and len(report) == len(self.fields):
-            return dict(zip(self.fields, report, strict=True))
+    def _readings(self, report: Any) -> list[table.Fields]:
+        if type(report) is dict and (readings := self.form.readings(report)):
+            return readings
+        is_object = type(report).__module__ != "builtins" and not isinstance(report, Mapping)
+        if is_object and all(hasattr(report, str(name)) for name in self.fields):
+            return [{name: getattr(report, name) for name in self.fields}]
+        if readings := self.form.readings(list(report) if isinstance(report, ORDERED) else report):
+            return readings
+        is_named = table.is_variant(report) and self.form.is_name(report["tag"])
+        for name in self.form.split(report.get("value") if is_named else report)[1]:
+            advice = suggestion(str(name), self.fields)
+            raise self.wrong(report, advice or f"there is no field {name!r}")
         raise self.wrong(report)
 
     def _live(self, value: Value, *, private: bool) -> Any:
         is_partial = self.context.may_have_unknown and has_unknown(value)
         if self.is_own_object and not is_partial:
             return value
-        given = self._given(value)
+        given = self._readings(value)[0]
         fields = {n: decoder.live(given[n], private=private) for n, decoder in self.fields.items()}
         if is_partial:
             return PartialRecord(self.context.name, self.cls, fields)
@@ -379,6 +409,7 @@ class UnionDecoder(Decoder):
         self._is_optional = is_optional
         self._records = {v.cls.__name__: v for v in variants if isinstance(v, RecordDecoder)}
         self._records.pop("tuple", None)
+        self.has_variants = len(variants) > max(len(self._records), 1)
         self.is_own_object = all(variant.is_own_object for variant in variants)
 
     @cached_property
@@ -387,15 +418,23 @@ class UnionDecoder(Decoder):
         return " or ".join(variant.expected for variant in self.variants)
 
     def _decode(self, report: Any) -> Value:
-        if self._is_optional:
-            match report:
-                case None | {"tag": "Nothing" | "None"}:
-                    return None
-                case "" if type(self.variants[0]) in (NodeDecoder, MemberDecoder):
-                    return None
-                case {"tag": "Some", "value": [inner]} | {"tag": "Some", "value": inner}:
-                    report = inner
+        if not self._is_optional:
+            return self._content(report)
+        if table.is_none(report) or (report == "" and type(self.variants[0]) in _NAMED):
+            return None
+        return self.context.ambiguities.option(report, self._content, names=self._records)
+
+    def _content(self, report: Any) -> Value:
         return self._variant(report).decode(report)
+
+    def decode_key(self, report: Any) -> Value:
+        """See `Decoder`."""
+        readings = table.keys(report)
+        if len(readings) == 1 or len(self.variants) == 1:
+            return super().decode_key(report)
+        keys = [key for _, key in self.context.ambiguities.fitting(readings, self.decode)]
+        self.context.ambiguities.note_keys(report, keys)
+        return keys[0]
 
     def _variant(self, report: Any) -> Decoder:
         if len(self.variants) == 1:
@@ -403,18 +442,36 @@ class UnionDecoder(Decoder):
         tag = str(report.get("tag")) if type(report) is dict else type(report).__name__
         if tag in self._records:
             return self._records[tag]
-        fitting = [variant for variant in self.variants if _fits(variant, report)]
-        records = [variant for variant in fitting if isinstance(variant, RecordDecoder)]
-        if len(records) > 1:
-            keys = report.keys() if isinstance(report, Mapping) else None
-            fitting = [record for record in records if record.fields.keys() == keys]
-            if len(fitting) != 1:
-                name = records[0].cls.__name__
-                raise self.wrong(report, f'name the variant: {{"tag": "{name}", "value": ...}}')
+        fitting = self._told_apart(report, [x for x in self.variants if _fits(x, report)])
+        if len(fitting) > 1:
+            values = {variant: variant.decode(report) for variant in fitting}
+            fitting.sort(key=lambda variant: likeness(report, values[variant]) is Likeness.FOREIGN)
+            if type(report) in _JSON:
+                self.context.ambiguities.first(report, [values[variant] for variant in fitting])
         fitting += [variant for variant in self.variants if isinstance(variant, PayloadDecoder)]
+        if not fitting and table.integer(report) is not None:
+            nodes = [variant for variant in self.variants if isinstance(variant, NodeDecoder)]
+            fitting += nodes if len(nodes) == 1 else []
         if not fitting:
             raise self.wrong(report)
         return fitting[0]
+
+    def _told_apart(self, report: Any, fitting: list[Decoder]) -> list[Decoder]:
+        """The variants that fit, with no choice left between records."""
+        records = {x.form: x for x in fitting if isinstance(x, RecordDecoder)}
+        if len(records) < 2:
+            return fitting
+        by_place = [x for x in records.values() if table.row(report) and x.form.unnamed(report)]
+        if len(by_place) == 1:  # The others would take its first field for their name.
+            return [*by_place, *(x for x in fitting if x not in by_place)]
+        group = next(filter(None, table.variants(report, list(records))), [])
+        if len(forms := {form for form, _ in group}) == 1:
+            return [records[forms.pop()]]
+        if others := [variant for variant in fitting if not isinstance(variant, RecordDecoder)]:
+            self.context.ambiguities.note(report, "as no record, but may be one")
+            return others
+        name = next(iter(records.values())).cls.__name__
+        raise self.wrong(report, f'name the variant: {{"tag": "{name}", "value": ...}}')
 
     def _live(self, value: Value, *, private: bool) -> Any:
         if isinstance(value, int | str | Node | None):
@@ -427,7 +484,7 @@ class UnionDecoder(Decoder):
 
 
 def _fits(variant: Decoder, report: Any) -> bool:
-    if isinstance(variant, NodeDecoder) and type(report) is int:
+    if isinstance(variant, NodeDecoder) and table.integer(report) is not None:
         return False
     if isinstance(variant, MemberDecoder | NodeDecoder):
         return variant.member(report) is not UNKNOWN

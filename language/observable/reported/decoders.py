@@ -22,6 +22,7 @@ from ...cpython.declared_types import (
 from ...cpython.hints import AnnotationReader
 from ...cpython.object_structure import attributes_of, is_written_in_python
 from ...inference.hints import UninferredType
+from ...spellings.table import tagged
 from ...values.core import FrozenMap, Node, Value
 from ...values.reported import UNKNOWN, has_unknown
 from ...values.tuples import Row, has_fields, is_row
@@ -45,7 +46,6 @@ from .scalars import (
     PayloadDecoder,
     TextDecoder,
     VariableContext,
-    tagged,
 )
 
 

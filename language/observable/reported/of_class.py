@@ -23,6 +23,7 @@ from ...declare.declarations import given_name, mark_of
 from ...declare.members import DeclarationError, DeclarationErrors
 from ...instance import Instance
 from ...semantics import SAFETY
+from ...spellings.ambiguities import Ambiguities
 from ...values.core import Value
 from ...values.labels import Trap
 from ...values.reported import UNKNOWN, CannotJudge
@@ -375,6 +376,23 @@ class ReportedClass:
         decoder = self._argument_decoders[action, name]
         return decoder.live(decoder.decode(report), private=True)
 
+    def ambiguities(self, variable: str) -> Ambiguities:
+        """The guesses about the reports of a variable so far."""
+        return self._decoders[variable].context.ambiguities
+
+    def guesses(self) -> Sequence[str]:
+        """See `ReportedSemantics`."""
+        return [
+            f"{variable}: {note}"
+            for variable in self._decoders
+            for note in self.ambiguities(variable).notes.values()
+        ]
+
+    def has_variants(self, variable: str) -> bool:
+        """True if a union in a variable's type may give one spelling two readings."""
+        decoders = self._decoders[variable].context.decoders
+        return any(decoder.has_variants for decoder in decoders)
+
     def doubt(self, claim: str, read: Collection[str]) -> str:
         """See `ReportedSemantics`."""
         for variable in sorted(self._decoders.keys() & read):
@@ -388,10 +406,14 @@ _FAILURES = Exception, ActionDisabled, NotReported, RangeTooWide
 
 
 def _initial_value(decoder: Decoder, initial: Any) -> Value:
+    ambiguities = decoder.context.ambiguities
+    notes = dict(ambiguities.notes)
     try:
         return decoder.decode(initial)
     except (WrongReport, RecursionError):  # Python does not hold a spec to its annotations.
         return UNKNOWN
+    finally:
+        ambiguities.notes = notes  # The spec's own object is no spelling.
 
 
 def _gap_of(error: BaseException, subject: str) -> Gap:

@@ -134,5 +134,8 @@ class ReportedSemantics(Protocol):
     ) -> Evaluation:
         """The variables that a rule changes in the last state, with their new values."""
 
+    def guesses(self) -> Sequence[str]:
+        """A sentence for each value so far that had two readings."""
+
     def doubt(self, claim: str, read: Collection[str]) -> str:
         """A reason why a claim may have passed over something in the reports so far, if any."""

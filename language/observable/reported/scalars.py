@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
@@ -14,6 +15,9 @@ from quorate.support.suggestions import brief, suggestion
 
 from ...collections.collections import Nodes
 from ...cpython.declared_types import DeclaredInt
+from ...spellings import table
+from ...spellings.ambiguities import Ambiguities
+from ...spellings.table import folded
 from ...values.core import Node, Text, Value, singular
 from ...values.enums import name_of
 from ...values.reported import UNKNOWN, OpaquePayload, Unknown
@@ -21,7 +25,6 @@ from .live import Hidden, PartialRecord
 from .protocol import ReportStyle, WrongReport
 from .ranges import Ranges, WidenedInt
 
-_INTEGER = re.compile(r"-?[0-9]{1,40}")
 _SHORTEST_MISSPELT = 5  # Shorter names are often one letter apart on purpose.
 
 
@@ -35,11 +38,9 @@ class VariableContext:
     decoders: list[Decoder] = field(default_factory=list)
     may_have_unknown: bool = False
     unknowns_made: int = 0
-
-
-def tagged(report: Any, tag: str) -> Any:
-    """The content of `{tag: content}`, or else the report itself."""
-    return report[tag] if type(report) is dict and len(report) == 1 and tag in report else report
+    ambiguities: Ambiguities = field(
+        default_factory=lambda: Ambiguities(WrongReport, keeps_notes=True)
+    )
 
 
 class Decoder:
@@ -48,6 +49,8 @@ class Decoder:
     expected = "a value"
     is_own_object = True
     """True if a frozen value without unknown parts is also the object for claims."""
+    has_variants = False
+    """True for a union in which one spelling may have two readings."""
 
     def __init__(self, context: VariableContext) -> None:
         self.context = context
@@ -69,6 +72,9 @@ class Decoder:
 
     def decode_key(self, report: Any) -> Value:
         """The value of a map's key, which JSON can only write as a string."""
+        for reading in table.keys(report):
+            with contextlib.suppress(WrongReport):
+                return self.decode(reading)
         return self.decode(report)
 
     def live(self, value: Value, *, private: bool) -> Any:
@@ -142,19 +148,14 @@ class IntDecoder(Decoder):
         return number
 
     def _converted(self, report: Any) -> int:
-        digits = tagged(report, "#bigint")
-        if digits is not report and _INTEGER.fullmatch(str(digits)):
-            return int(digits)
-        if isinstance(report, int | WidenedInt) and not isinstance(report, bool):
-            return int(report)
-        if isinstance(report, float) and report.is_integer():
-            return int(report)
-        raise self.wrong(report)
+        number = int(report) if isinstance(report, WidenedInt) else table.integer(report)
+        if number is None:
+            raise self.wrong(report)
+        return number
 
     def decode_key(self, report: Any) -> Value:
         """See `Decoder`."""
-        is_digits = isinstance(report, str) and _INTEGER.fullmatch(report)
-        return self.decode(int(report) if is_digits else report)
+        return self.decode(table.keys(report)[-1])
 
     def _live_unknown(self, value: Unknown) -> Any:
         return Hidden(self.context.name, "" if value == UNKNOWN else value)
@@ -186,7 +187,7 @@ class TextDecoder(Decoder):
         """See `Decoder`."""
         for missing in sorted(self._named - self._seen):
             for extra in sorted(self._seen - self._named):
-                if _is_misspelt(_folded(extra), _folded(missing)):
+                if _is_misspelt(folded(extra), folded(missing)):
                     return f"`{self.context.name}` has been {extra!r}, and never {missing!r}"
         return ""
 
@@ -201,41 +202,42 @@ class MemberDecoder(Decoder):
     def __init__(self, context: VariableContext, members: Sequence[Any]) -> None:
         super().__init__(context)
         self._members = [Text(member) if type(member) is str else member for member in members]
-        named = [member for member in self._members if isinstance(member, Enum | str)]
-        self._spellings = {_folded(getattr(m, "value", m)): m for m in self._members}
-        self._spellings |= {_folded(name_of(member)): member for member in named}
-        self._exact = {name_of(member): member for member in named}
+        self._table = table.Members(self._members)
+        self._names = [name_of(x) for x in self._members if isinstance(x, Enum | str)]
         self._seen: set[Any] = set()
         self._extra: dict[str, Text] = {}
         self.expected = " or ".join(map(_written, self._members))
 
     def member(self, report: Any) -> Value:
         """The spec's own member for a report; `UNKNOWN` if it has none."""
-        report = name_of(report) if isinstance(report, Enum) else report
-        if type(report) is dict and "tag" in report:
-            report = report["tag"]
-        if isinstance(report, str) and report in self._exact:
-            return self._exact[report]
-        return self._spellings.get(_folded(report), UNKNOWN)
+        readings = self._readings(report)
+        return readings[-1] if readings else UNKNOWN
+
+    def _readings(self, report: Any) -> list[Value]:
+        if type(report) is dict:
+            return self._table.readings(report.get("tag", report))
+        return self._table.readings(name_of(report) if isinstance(report, Enum) else report)
 
     def _decode(self, report: Any) -> Value:
-        member = self.member(report)
-        if member is not UNKNOWN:
+        if readings := self._readings(report):
+            member = readings[0]
+            if len(readings) > 1:  # A similar name comes before a value.
+                member = self.context.ambiguities.first(report, readings[::-1])
             self._seen.add(member)
             return member
         name = name_of(report) if isinstance(report, Enum) else report
-        if not self._exact or not isinstance(name, str) or not name:
+        if not self._names or not isinstance(name, str) or not name:
             raise self.wrong(report)
         if name not in self._extra:
-            for known in self._exact:
-                if _is_misspelt(_folded(name), _folded(known)):
+            for known in self._names:
+                if _is_misspelt(folded(name), folded(known)):
                     raise self.wrong(report, suggestion(name, [known.lower()], cutoff=0))
         return self._extra.setdefault(name, Text(name))
 
     def decode_key(self, report: Any) -> Value:
         """See `Decoder`."""
-        written = (member for member in self._members if _written(member) == report)
-        return self.decode(next(written, report))
+        known = (reading for reading in table.keys(report) if self._readings(reading))
+        return self.decode(next(known, report))
 
     def doubt(self) -> str:
         """Names the members that have never occurred, if names of the code's own have."""
@@ -255,14 +257,6 @@ def _written(member: Any) -> str:
     if isinstance(member, Enum):
         return repr(name_of(member).lower())
     return json.dumps(member) if isinstance(member, bool | None) else repr(member)
-
-
-def _folded(value: Any) -> Any:
-    """A key under which the spellings of a name are equal, and True differs from 1."""
-    if isinstance(value, str):
-        return re.sub(r"[-_ ]", "", value).casefold()
-    digits = tagged(value, "#bigint")
-    return (repr(value) if digits is value else str(digits),)
 
 
 def _is_misspelt(given: str, known: str) -> bool:
@@ -286,12 +280,24 @@ class NodeDecoder(Decoder):
         self._nodes: dict[Any, Node] = {h: n for h, own in hosts for n in own if n in nodes}
         for number, node in enumerate(nodes, first):
             self._nodes |= {node: node, node.name: node, number: node, str(number): node}
+        self._in_order = nodes
         last = first + len(nodes) - 1
         self.expected = f"a node ({nodes[0]} to {nodes[-1]}, or {first} to {last})"
 
     def member(self, report: Any) -> Value:
         """The instance's own node for a report; `UNKNOWN` if it has none."""
-        name = tagged(report, "#bigint")
+        node = self._nodes.get(report, UNKNOWN) if type(report) is str else self._known(report)
+        if node is UNKNOWN:
+            return table.node(report, self._in_order, self.context.style.first_number) or UNKNOWN
+        return node
+
+    def decode_key(self, report: Any) -> Value:
+        """See `Decoder`."""
+        known = self._nodes.get(report) if type(report) is str else None
+        return known or super().decode_key(report)
+
+    def _known(self, report: Any) -> Value:
+        name = table.tagged(report, "#bigint")
         is_name = isinstance(name, str | Node) or type(name) is int
         return self._nodes.get(name, UNKNOWN) if is_name else UNKNOWN
 
@@ -299,7 +305,7 @@ class NodeDecoder(Decoder):
         node = self.member(report)
         if node is not UNKNOWN:
             return node
-        if _INTEGER.fullmatch(str(report)):
+        if table.node_number(report) is not None:
             raise self.wrong(report, "set the option `first_number`, or report null for no node")
         raise self.wrong(report)
 
@@ -316,6 +322,10 @@ class PayloadDecoder(NodeDecoder):
         sets = context.ranges.given.items()
         self._set = next(name for name, own in sets if isinstance(own, Nodes) and nodes[-1] in own)
         self._name = re.compile(rf"{singular(self._last.sort.name)}([1-9][0-9]{{0,17}})")
+
+    def member(self, report: Any) -> Value:
+        """Data such as `"01"` or `1.0` is a payload of its own, and no spelling of another."""
+        return self._known(report)
 
     def _decode(self, report: Any) -> Value:
         payload = self.member(report)

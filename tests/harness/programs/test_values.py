@@ -46,7 +46,7 @@ class Reply:
         (1, [1, {"#bigint": "1"}, {"tag": "Some", "value": [1]}], [True, "1", 2, None]),
         (False, [False], [0, None]),
         (None, [None, {"tag": "Nothing", "value": []}], [0, []]),
-        (Color.RED, ["RED", "red"], ["blue", 1]),
+        (Color.RED, ["RED", "red", 1], ["blue", 2, True]),
         ((1, 2), [[1, 2], {"#tup": [1, 2]}], [[2, 1], [1]]),
         (frozenset({1, 2}), [[2, 1], {"#set": [1, 2]}], [[1, 1], [1, 2, 3]]),
         (FrozenMap({1: "a"}), [{"1": "a"}, {"#map": [[1, "a"]]}], [{"1": "b"}, {}, 3]),

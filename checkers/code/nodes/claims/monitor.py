@@ -251,6 +251,7 @@ class ClaimMonitor:
             reached=tuple(name for name in reads if name in tracker.reached),
             unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
             constant=tuple(sorted(constant & claimed)),
+            ambiguous=tuple(self._semantics.guesses()),
             has_progress_rule=bool(self._goals),
             is_progress_judged=bool(
                 self._ever_met or set(self._goals).difference(lacking, undefined)

@@ -13,6 +13,7 @@ import pytest
 
 from quorate import api
 from quorate.api.running import replay
+from quorate.language.spellings.tlc_text import parsed
 from quorate.language.tlaplus.core.values import FALSE, TRUE, ModelValue, function_of
 from quorate.language.tlaplus.instance import ModuleSource
 from quorate.language.tlaplus.public import PublicForm, exact_value
@@ -23,11 +24,10 @@ from quorate.traces.claims.verification import ClaimVerdict, verify_claim
 from quorate.traces.display.events import events_of, lanes
 from quorate.traces.display.printing import printed
 from quorate.traces.formatting import readable, show, step_text
-from quorate.traces.interchange.likeness import stands_for
-from quorate.traces.interchange.text import parsed
 from quorate.traces.itf.document import read_document
 from quorate.traces.itf.tla_values import TlaCodec
 from quorate.traces.itf.untyped import as_trace
+from quorate.traces.plain_values import stands_for
 from quorate.traces.trace import Outcome, Trace
 
 from .modules import line_of, turns

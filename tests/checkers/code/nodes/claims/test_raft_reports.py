@@ -60,7 +60,7 @@ def test_all_forms_of_a_value_give_one_share(variable, forms):
     ("report", "message"),
     [
         ({"log": [A, ["1", 0]]}, "server1 reports a wrong `log[1].term`: expected an integer, fo"),
-        ({"log": [{"Term": 1}]}, "did you mean 'term'?"),
+        ({"log": [{"trem": 1}]}, "did you mean 'term'?"),
         ({"log": [{"value": 1}]}, "it lacks the field 'term'"),
         ({"log": [[1, object()]]}, "expected plain data"),
         ({"log": "abc"}, "expected a list, found 'abc'"),

@@ -6,8 +6,7 @@ TLC's JSON needs that for the keys of functions: `{"<<1, 2>>": ..., "[ballot |->
 from __future__ import annotations
 
 import re
-
-from ..itf.values import Json
+from typing import Any
 
 _LONGEST_INTERVAL = 1_000_000
 _ESCAPED = {"n": "\n", "t": "\t", "r": "\r", "f": "\f"}
@@ -16,7 +15,7 @@ _TOKEN = re.compile(
 )
 
 
-def parsed(text: str) -> Json:
+def parsed(text: str) -> Any:
     """Parse a value. Unparsable text, such as a plain string, is returned unchanged.
 
     Sets are `{"#set": [...]}` and functions `{"#map": [...]}`, as in ITF.
@@ -42,7 +41,7 @@ class _TlaValueParser:
     def __init__(self, tokens: list[str]) -> None:
         self.tokens = tokens
 
-    def value(self) -> Json:
+    def value(self) -> Any:
         """The next value."""
         token = self.tokens.pop(0)
         match token:
@@ -64,7 +63,7 @@ class _TlaValueParser:
             return token
         raise ValueError(token)
 
-    def _interval(self, low: int) -> Json:
+    def _interval(self, low: int) -> Any:
         self._expect("..")
         high = int(self.tokens.pop(0))
         if high - low > _LONGEST_INTERVAL:
@@ -77,8 +76,8 @@ class _TlaValueParser:
             raise ValueError(token)
         return token
 
-    def _items(self, end: str) -> list[Json]:
-        items: list[Json] = []
+    def _items(self, end: str) -> list[Any]:
+        items: list[Any] = []
         if self.tokens[0] == end:
             self.tokens.pop(0)
             return items
@@ -87,8 +86,8 @@ class _TlaValueParser:
             items.append(self.value())
         return items
 
-    def _record(self) -> dict[str, Json]:
-        fields: dict[str, Json] = {}
+    def _record(self) -> dict[str, Any]:
+        fields: dict[str, Any] = {}
         more = ","
         while more == ",":
             name = self.tokens.pop(0)
@@ -97,8 +96,8 @@ class _TlaValueParser:
             more = self._expect(",", "]")
         return fields
 
-    def _pairs(self) -> list[Json]:
-        pairs: list[Json] = []
+    def _pairs(self) -> list[Any]:
+        pairs: list[Any] = []
         more = "@@"
         while more == "@@":
             key = self.value()
