@@ -12,7 +12,7 @@ from quorate.language.observable.reported import ReportStyle, as_argument
 from quorate.language.observable.reported.of_class import ReportedClass
 from quorate.language.observable.reported.protocol import WrongReport
 from quorate.language.spellings import table
-from quorate.language.spellings.ambiguities import Ambiguities, Likeness, likeness
+from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.spellings.matching import Matcher, form_of
 from quorate.language.values.core import FrozenMap, Node, Value
 from quorate.language.values.enums import name_of
@@ -38,7 +38,8 @@ class _ResultMatcher(Matcher):
         """See `Matcher`."""
         form = form_of(record)
         is_named = self._is_variant.get(form.name) and not (is_row(record) and type(item) is list)
-        return form.named(item) if is_named else form.readings(item)
+        readings = form.untyped_readings(item)
+        return form.named(item)[:1] if readings and is_named else readings
 
     def is_member(self, item: Any, member: Enum) -> bool:
         """A name in lower case comes before another member's value."""
@@ -59,19 +60,6 @@ class _ResultMatcher(Matcher):
 
 class _StateMatcher(_ResultMatcher):
     """Knows only the usual forms. The type decides about others, such as a node's number."""
-
-    def contents(self, item: Any) -> list[Any]:
-        """See `Matcher`."""
-        return table.contents(item)[:1]
-
-    def has_parts(self, item: Any, value: Value) -> bool:
-        """See `Matcher`."""
-        is_unusual = (
-            type(item) is dict
-            and isinstance(value, tuple)
-            and (likeness(item, value) is Likeness.FOREIGN)
-        )
-        return not is_unusual and super().has_parts(item, value)
 
     def is_member(self, item: Any, member: Enum) -> bool:
         """See `Matcher`."""

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass
 from enum import Enum, IntEnum
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar
 
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.suggestions import brief
@@ -20,6 +21,9 @@ C = TypeVar("C")
 
 MOST_NOTES = 3
 """The number of spellings that a result names. A long log may have one in every line."""
+_FREE_CHOICES = 1_000
+_CHOICES_PER_CHARACTER = 4
+"""With these, the time for an item is linear, although its readings multiply at each level."""
 
 
 class Likeness(IntEnum):
@@ -66,22 +70,53 @@ def _has_usual_form(item: Any, value: Value) -> bool:
     return items is not None
 
 
+def are_same(value: Value, other: Value) -> bool:
+    """True for equal values, if no bool is taken for a number, and no named tuple for another."""
+    if value is other or value != other:
+        return value is other
+    if isinstance(value, Mapping):
+        entries = {key: (key, part) for key, part in other.items()}
+        return all(are_same(entry, entries[entry[0]]) for entry in value.items())
+    if isinstance(value, frozenset):
+        own = {element: element for element in other}
+        return all(are_same(element, own[element]) for element in value)
+    if isinstance(value, tuple):
+        names = {type(x).__name__ for x in (value, other) if hasattr(x, "_asdict")}
+        return len(names) < 2 and all(map(are_same, value, other))
+    return isinstance(value, bool) is isinstance(other, bool)
+
+
+@dataclass(slots=True)
+class Reading(Generic[C]):
+    """A candidate that fits, its value, and the notes and bindings that go with it."""
+
+    candidate: C
+    value: Value
+    added: Sequence[tuple[dict[Any, Any], Any, Any]]
+
+
+class _TooManyChoices(Exception):
+    """Ends all nested choices. The outermost raises the reader's error instead."""
+
+
 class Ambiguities:
     """The spellings of one input whose reading was a guess.
 
     A reader raises `error` for an item that does not fit. `bindings` are dicts to which it adds
-    while it reads, such as the nodes that names stand for: a rejected reading leaves nothing there.
-    Nor does it leave notes, unless the reader `keeps_notes` because it reads no item twice.
+    while it reads, such as the nodes that names stand for. A rejected reading leaves nothing there,
+    and no notes.
     """
 
-    def __init__(
-        self, error: type[Exception], *bindings: dict[Any, Any], keeps_notes: bool = False
-    ) -> None:
+    def __init__(self, error: type[Exception], *bindings: dict[Any, Any]) -> None:
         self.notes: dict[str, str] = {}
         """A sentence for each spelling, with the place where it first occurred."""
+        self.guesses = 0
+        """The number of guesses. A cache must not keep a value that has raised it."""
         self._error = error
-        self._bindings = [*bindings] if keeps_notes else [self.notes, *bindings]
-        self._has_undone = False
+        self._bindings = [self.notes, *bindings]
+        self._outermost: list[Any] = []  # the item, during a choice
+        self._choices_left = 0
+        self._is_at_rival = False
 
     def omissions(self) -> list[Omission]:
         """A doubt for each note."""
@@ -89,6 +124,7 @@ class Ambiguities:
 
     def note(self, item: Any, reading: str, where: str = "") -> None:
         """Note that an item was read in some way, and could have been read in another."""
+        self.guesses += 1
         if len(self.notes) < MOST_NOTES:
             text = f"{brief(repr(item))} was read {reading}"
             self.notes.setdefault(text, f"{where}: {text}" if where else text)
@@ -97,7 +133,7 @@ class Ambiguities:
         """The first of some readings. It is noted unless it is the most like the item."""
         taken = values[0]
         for rival in values[1:]:
-            if rival == taken and isinstance(rival, bool) is isinstance(taken, bool):
+            if are_same(rival, taken):
                 continue
             are_siblings = isinstance(taken, Enum) and type(rival) is type(taken)
             if are_siblings or likeness(item, rival) <= likeness(item, taken):
@@ -117,56 +153,103 @@ class Ambiguities:
             self.note(key, "as a key with the last of its values", where)
             entries[key] = value
 
-    def attempt(self, read: Callable[[], Value]) -> Value:
-        """The result of a reading, which leaves no notes and bindings if it fails."""
-        sizes = list(map(len, self._bindings))
-        try:
-            return read()
-        except self._error:
-            self._undo(sizes)
-            raise
+    def fitting(
+        self,
+        item: Any,
+        candidates: Sequence[C],
+        read: Callable[[C], Value],
+        where: str = "",
+        *,
+        is_ranked: bool = False,
+        may_be_none: bool = False,
+    ) -> list[Reading[C]]:
+        """The readings of the candidates that fit. Raises the first error, unless `may_be_none`.
 
-    def _undo(self, sizes: list[int]) -> bool:
-        has_grown = sizes != list(map(len, self._bindings))
-        for binding, size in zip(self._bindings, sizes, strict=True) if has_grown else ():
-            while len(binding) > size:
-                binding.popitem()
-        return has_grown
-
-    def fitting(self, candidates: Sequence[C], read: Callable[[C], Value]) -> list[tuple[C, Value]]:
-        """The candidates that can be read, with their values. Raises the first error if none can.
-
-        The attempts leave no notes and bindings, so the reader has to `take` one of them next.
+        They leave no notes and bindings until the reader decides to `keep` one. If the list
+        `is_ranked`, that will be the first, so the others need not be searched for rivals.
         """
-        found = []
-        errors = []
-        sizes = list(map(len, self._bindings))
-        has_undone = False
-        for candidate in candidates:
-            try:
-                found.append((candidate, read(candidate)))
-            except self._error as error:
-                errors.append(error)
-            has_undone |= self._undo(sizes)
-        self._has_undone = has_undone
-        if not found:
+        is_outermost = not self._outermost
+        if is_outermost:
+            self._outermost = [item]
+            self._choices_left = _FREE_CHOICES
+        try:
+            self._count_choice()
+            found, errors = self._tried(candidates, read, is_ranked)
+        except (_TooManyChoices, RecursionError) as error:
+            if not is_outermost:
+                raise
+            problem = "the value has too many readings: write each record in it with its name"
+            if isinstance(error, RecursionError):
+                problem = "the value is nested too deeply"
+            raise self._error(f"{where}: {problem}" if where else problem) from None
+        finally:
+            if is_outermost:
+                self._outermost = []
+        if not found and not may_be_none:
             raise errors[0]
         return found
 
-    def take(
-        self, item: Any, found: Sequence[tuple[C, Value]], read: Callable[[C], Value], where: str
+    def _count_choice(self) -> None:
+        self._choices_left -= 1
+        if self._choices_left == 0 and self._outermost[0] is not None:  # Measure it once, late.
+            self._choices_left = _CHOICES_PER_CHARACTER * len(repr(self._outermost[0]))
+            self._outermost = [None]
+        if self._choices_left <= 0:
+            raise _TooManyChoices
+
+    def _tried(
+        self, candidates: Sequence[C], read: Callable[[C], Value], is_ranked: bool
+    ) -> tuple[list[Reading[C]], list[Exception]]:
+        found: list[Reading[C]] = []
+        errors = []
+        sizes = list(map(len, self._bindings))
+        was_at_rival = self._is_at_rival
+        for candidate in candidates:
+            self._is_at_rival = was_at_rival or (is_ranked and bool(found))
+            try:
+                value = read(candidate)
+            except self._error as error:
+                errors.append(error)
+                continue
+            finally:
+                added = self._undone(sizes)
+                self._is_at_rival = was_at_rival
+            found.append(Reading(candidate, value, added))
+            if is_ranked and was_at_rival:
+                break
+        return found, errors
+
+    def _undone(self, sizes: list[int]) -> list[tuple[dict[Any, Any], Any, Any]]:
+        added = []
+        for binding, size in zip(self._bindings, sizes, strict=True):
+            while len(binding) > size:
+                added.append((binding, *binding.popitem()))
+        return added
+
+    def keep(self, reading: Reading[C]) -> Value:
+        """The value of a reading. Its notes and bindings now count."""
+        for binding, key, entry in reversed(reading.added):
+            binding[key] = entry
+        return reading.value
+
+    def take(self, item: Any, found: Sequence[Reading[C]], where: str = "") -> Value:
+        """Keep the first of some readings. It is noted unless it is the most like the item."""
+        self.keep(found[0])
+        return self.first(item, [reading.value for reading in found], where)
+
+    def attempt(
+        self, item: Any, candidates: Sequence[C], read: Callable[[C], Value], where: str = ""
     ) -> Value:
-        """The value of the first of the candidates that have just been found `fitting`."""
-        value = self.first(item, [value for _, value in found], where)
-        return read(found[0][0]) if self._has_undone else value
+        """The value of the first candidate that fits. If none does, nothing is left behind."""
+        return self.take(item, self.fitting(item, candidates, read, where, is_ranked=True), where)
 
     def choose(
         self, item: Any, candidates: Sequence[C], read: Callable[[C], Value], where: str = ""
     ) -> Value:
-        """The value of the first candidate that can be read. Raises the first error if none can."""
+        """The same as `attempt`, and quicker, for a caller that tries nothing else after it."""
         if len(candidates) == 1:
             return read(candidates[0])
-        return self.take(item, self.fitting(candidates, read), read, where)
+        return self.attempt(item, candidates, read, where)
 
     def option(
         self,
@@ -178,8 +261,9 @@ class Ambiguities:
     ) -> Value:
         """None, or the value that `read` makes of an option's content.
 
-        A name such as `NoOne`, or a tag other than `Some`, counts only if nothing else fits. The
-        `names` of the content's records are never such tags.
+        A name such as `NoOne` and an unknown tag count only if nothing else fits, and are guesses:
+        `NOT_LEADER` and `Err` may be values that the spec lacks. The `names` of the content's
+        records are neither.
         """
         if table.is_none(item):
             return None
@@ -187,23 +271,23 @@ class Ambiguities:
             if type(item) is not dict:
                 return read(item)
             contents = preferred(table.contents(item))
-            if len(contents) == 1 and contents[0] is not item:
-                return read(contents[0])  # After `Some`, nothing else will be tried.
-            return self.attempt(lambda: self.choose(item, contents, read, where))
+            if contents[0] is not item:  # After `Some`, nothing else will be tried.
+                return self.choose(item, contents, read, where)
+            return self.attempt(item, contents, read, where)
         except self._error:
-            if table.named_by(item["tag"] if table.is_variant(item) else item, names):
+            is_variant = table.is_variant(item)
+            name = item["tag"] if is_variant else item
+            if table.named_by(name, names) or name in table.SOME_TAGS:
                 raise
-            if table.means_nothing(item):
+            is_empty = name in table.NONE_TAGS or table.means_nothing(item)
+            if is_empty or (is_variant and table.without_payload(item.get("value"))):
+                self.note(item, "as None, but may be a value that the spec lacks", where)
                 return None
-            if not table.is_variant(item) or item["tag"] == "Some":
+            if not is_variant:
                 raise
-            if table.without_payload(item.get("value")):
-                self.note(item["tag"], "as the tag None", where)
-                return None
             with contextlib.suppress(self._error):
                 value = self.choose(item, preferred(table.payloads(item["value"])), read, where)
-                if names:  # It may be a record's name that is misspelt.
-                    self.note(item["tag"], "as the tag Some", where)
+                self.note(name, "as the tag Some", where)
                 return value
             raise
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections import Counter, OrderedDict
 from collections.abc import Mapping, Sequence
-from enum import IntEnum
+from enum import Enum, IntEnum
 from functools import partial
 from typing import Any
 
@@ -47,10 +47,15 @@ class DeclaredReader(Matcher):
         self._known: dict[DeclaredType, Any] = {}
         self._leniency = _Leniency.NONE
         self._where = ""
+        self._is_argument = False
+
+    def is_member(self, item: Any, member: Enum) -> bool:
+        """A recorder writes a member's name, and that of a flag without members is None."""
+        return (item is None and member.name is None) or super().is_member(item, member)
 
     def is_node(self, item: Any, node: Node) -> bool:
         """See `Matcher`."""
-        if node not in self.aliases:
+        if self.aliases.get(node, node.name) == node.name:
             return table.is_model_value(item, node.name)
         return not isinstance(item, bool) and self.aliases[node] == _as_alias(item)
 
@@ -69,17 +74,21 @@ class DeclaredReader(Matcher):
                 names, f"as the first ordered {nodes[0].sort.name}, in this order"
             )
 
-    def read(self, item: Any, kind: DeclaredType, where: str, *, is_lenient: bool = False) -> Any:
-        """The object for an item. Raises Unfit.
+    def read(self, item: Any, kind: DeclaredType, where: str, *, is_argument: bool = False) -> Any:
+        """The object for an item. Raises Unfit, which has a message if the type is not the reason.
 
-        If it `is_lenient` and nothing else fits, a record may lack fields, which are null then, or
-        have others.
+        In an argument, if nothing else fits, a record may lack fields, which are null then, or have
+        others.
         """
         self._where = where
-        for leniency in _Leniency if is_lenient else [_Leniency.NONE]:
+        self._is_argument = is_argument
+        for leniency in _Leniency if is_argument else [_Leniency.NONE]:
             self._leniency = leniency
-            with contextlib.suppress(Unfit):
-                return self.ambiguities.attempt(lambda: self._value(item, kind))
+            try:
+                return self.ambiguities.attempt(item, [kind], partial(self._value, item))
+            except Unfit as error:
+                if error.args:
+                    raise
         raise Unfit
 
     def _value(self, item: Any, kind: DeclaredType) -> Any:
@@ -114,6 +123,8 @@ class DeclaredReader(Matcher):
 
     def _node(self, item: Any, nodes: Sequence[Node]) -> Node:
         alias = _as_alias(item)
+        if (name := table.model_value(item)) in [node.name for node in nodes]:
+            alias = name
         own = [node for node in nodes if self.aliases.get(node, node.name) == alias]
         if item is None or isinstance(item, bool) or item != item:
             raise Unfit
@@ -130,29 +141,28 @@ class DeclaredReader(Matcher):
         variants = [x for x in kind.variants if getattr(x, "members", None) != (None,)]
         if item is None or (table.is_none(item) and not kind.has(item)):
             return None
+        read = partial(self._variant, variants=variants)
         if type(item) is dict and kind.has(item):  # It is a dict, whatever its keys.
             with contextlib.suppress(Unfit):
-                return self.ambiguities.attempt(lambda: self._variant(item, variants))
+                return self.ambiguities.attempt(item, [item], read)
         names = [x.cls.__name__ for x in variants if isinstance(x, DeclaredRecord)]
-        read = partial(self._variant, variants=variants)
         found = self.ambiguities.option(item, read, self._where, names=names)
         if isinstance(found, Node) and table.means_nothing(item):
             self.ambiguities.note(item, "as the name of a node, but may be None", self._where)
         return found
 
     def _variant(self, item: Any, variants: Sequence[DeclaredType]) -> Any:
-        """A variant that has the item as it is comes first. Nodes are last, as they take any."""
-
-        def read(variant: DeclaredType) -> Any:
-            return self._value(item, variant)
-
+        """An argument is of the first variant by `_rank`, and an answer of the most alike."""
         if len(variants) == 1:
-            return read(variants[0])
-        ordered = sorted(variants, key=lambda kind: (not kind.has(item), is_of_nodes(kind)))
-        found = self.ambiguities.fitting(ordered, read)
-        sure = [(kind, x) for kind, x in found if not isinstance(x, Node) or x.name == item]
-        sure.sort(key=lambda reading: likeness(item, reading[1]) is Likeness.FOREIGN)
-        return self.ambiguities.take(item, sure or found, read, self._where)
+            return self._value(item, variants[0])
+        ordered = sorted(variants, key=partial(_rank, item))
+        found = self.ambiguities.fitting(item, ordered, partial(self._value, item))
+        sure = [x for x in found if not isinstance(x.value, Node) or x.value.name == item]
+        if self._is_argument:
+            sure.sort(key=lambda reading: likeness(item, reading.value) is Likeness.FOREIGN)
+        else:
+            sure.sort(key=lambda reading: likeness(item, reading.value))
+        return self.ambiguities.take(item, sure or found, self._where)
 
     def _record(self, item: Any, kind: DeclaredRecord) -> Any:
         if kind not in self._known:
@@ -223,22 +233,27 @@ class DeclaredReader(Matcher):
         """A key that is known as a node's number is not a new name."""
         known = self.aliases.values()
         readings = sorted(table.keys(name), key=lambda key: key is name or key not in known)
-
-        def read(reading: Any) -> Any:
-            return self._value(reading, kind)
-
         if len(readings) == 1:
-            return read(name)
-        found = self.ambiguities.fitting(readings, read)
+            return self._value(name, kind)
+        found = self.ambiguities.fitting(name, readings, partial(self._value, kind=kind))
         if isinstance(kind, DeclaredUnion):
-            keys = [key for _, key in found if key is not None and not isinstance(key, Node)]
+            keys = [x.value for x in found if not isinstance(x.value, Node | None)]
             self.ambiguities.note_keys(name, keys, self._where)
-        return read(found[0][0])
+        return self.ambiguities.keep(found[0])
 
 
 def is_of_nodes(kind: DeclaredType) -> bool:
     """True for the type of a node."""
     return isinstance(kind, DeclaredEnum) and all(isinstance(x, Node) for x in kind.members)
+
+
+def _rank(item: Any, kind: DeclaredType) -> tuple[bool, bool, int]:
+    """A variant that has an item as it is comes first, or the record with most of its fields.
+
+    Nodes are last, as they take any item.
+    """
+    fields = kind.fields if isinstance(kind, DeclaredRecord) and type(item) is dict else ()
+    return not kind.has(item), is_of_nodes(kind), -sum(name in item for name in fields)
 
 
 def _as_alias(item: Any) -> Any:

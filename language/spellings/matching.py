@@ -1,14 +1,15 @@
 """Recognises a given value of a Python spec in an item, where no type says how to read it.
 
 Spellings that need a type do not count, since they could be values of their own: null for an empty
-collection, `"NoOne"` for None, a number for a node, a string for a record, a list for a map.
+collection, `"NoOne"` for None, a number for a node, a string for a record, and the form of one kind
+of collection for another.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Collection, Iterable, Mapping
-from enum import Enum, Flag
+from enum import Enum
 from itertools import chain
 from typing import Any
 
@@ -28,7 +29,7 @@ class Matcher:
     """Compares items with values. A subclass may know more about names."""
 
     keeps_order = True
-    """False if the items have lost the order of their keys."""
+    """False if objects have lost the order of their keys."""
 
     def __init__(self, ambiguities: Ambiguities) -> None:
         self.ambiguities = ambiguities
@@ -41,20 +42,15 @@ class Matcher:
             return table.is_none(item)
         if self._is_bare(item, value):
             return True
-        inside = self.contents(item) if type(item) is dict else ()
-        return any(part is not item and self._is_bare(part, value) for part in inside)
-
-    def contents(self, item: Any) -> list[Any]:
-        """The readings of an item as the content of an option."""
-        return table.contents(item)
+        content = table.contents(item)[0]
+        return content is not item and self._is_bare(content, value)
 
     def _is_bare(self, item: Any, value: Value) -> bool:
         match value:
             case bool():
                 return item is value
             case Enum():
-                is_typed = item is None and isinstance(value, Flag)
-                return not is_typed and self.is_member(item, value)
+                return self.is_member(item, value)
             case int():
                 return table.integer(item) == value
             case str():
@@ -63,10 +59,9 @@ class Matcher:
                 return self.is_node(item, value)
             case float():
                 return _is_float(item, value)
-        return item is not None and self.has_parts(item, value)
+        return item is not None and self._has_parts(item, value)
 
-    def has_parts(self, item: Any, value: Value) -> bool:
-        """True if an item is a way to write a collection or a record."""
+    def _has_parts(self, item: Any, value: Value) -> bool:
         match value:
             case frozenset():
                 is_tuple = table.tagged(item, "#tup") is not item
@@ -76,16 +71,15 @@ class Matcher:
             case Mapping():
                 return self._is_map(item, value)
             case tuple() if type(value) is Row or not is_row(value):
-                is_guess = item == {} or table.is_unordered(item)
-                return not is_guess and self._are(table.sequence(item), value)
+                return self._are(table.row(item), value)
             case _ if is_row(value) or has_fields(value):
-                readings = [] if isinstance(item, str) else self.fields_in(item, value)
+                readings = self.fields_in(item, value)
                 return any(self._has_fields(given, value) for given in readings)
         return bool(item == str(value))
 
     def is_member(self, item: Any, member: Enum) -> bool:
         """True if an item is read as this member of its enumeration."""
-        readings = table.members_in(type(member)).readings(item)
+        readings = [] if item is None else table.members_in(type(member)).readings(item)
         return member in readings and self.ambiguities.first(item, readings) == member
 
     def is_node(self, item: Any, node: Node) -> bool:
@@ -94,7 +88,7 @@ class Matcher:
 
     def fields_in(self, item: Any, record: Value) -> list[table.Fields]:
         """The readings of an item as a record of this one's class."""
-        return form_of(record).readings(item)
+        return form_of(record).untyped_readings(item)
 
     def _has_fields(self, given: table.Fields, record: Value) -> bool:
         if len(given) != len(field_names(record)):
@@ -136,16 +130,16 @@ class Matcher:
             pairs = table.ordered_entries(item)
         if pairs is None or len(pairs) != len(value):
             return False
-        if isinstance(value, OrderedItems) and (self.keeps_order or table.row(item)):
+        is_object = isinstance(item, Mapping) and table.tagged(item, "#map") is item
+        pairs = [(table.keys(key) if is_object else [key], part) for key, part in pairs]
+        if isinstance(value, OrderedItems) and (self.keeps_order or not is_object):
             return all(map(self._is_entry, pairs, value.items()))
         left = {key: (key, part) for key, part in value.items()}
         has_plain_keys = isinstance(next(iter(left), None), int | str)
         for pair in pairs:
             entries: Iterable[tuple[Value, Value]] = left.values()
             if has_plain_keys:
-                likely = [
-                    left[x] for x in table.keys(pair[0]) if type(x) in (int, str) and x in left
-                ]
+                likely = [left[x] for x in pair[0] if type(x) in (int, str) and x in left]
                 entries = chain(likely, entries)
             for entry in entries:
                 if self._is_entry(pair, entry):
@@ -156,9 +150,11 @@ class Matcher:
         return True
 
     def _is_entry(self, pair: Any, entry: tuple[Value, Value]) -> bool:
-        for name in table.keys(pair[0]):
-            if self.stands_for(name, entry[0]):
-                return self.stands_for(pair[1], entry[1])
+        readings, item = pair
+        key, value = entry
+        for name in readings[:1] if isinstance(key, str) else readings:  # A string is as it is.
+            if self.stands_for(name, key):
+                return self.stands_for(item, value)
         return False
 
 

@@ -11,6 +11,7 @@ import contextlib
 import json
 import math
 import re
+import string
 from collections import deque
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from enum import Enum, Flag
@@ -28,6 +29,9 @@ Fields = Mapping[Any, Any]
 _INTEGER = re.compile(r"-?[0-9]{1,4000}")  # Python refuses to convert many more digits.
 _WORDS = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[0-9]+")
 _OF_SORT = re.compile(r"_OF_[A-Z_][A-Z0-9_]*$")
+_SEPARATOR = re.compile(r"(?<=[0-9])[-_ ](?=[0-9])|(?<![^\W_])-(?=[0-9])|([-_ ])")
+_LONGEST_NAME = 1000
+_MOST_NUMBERS_IN_KEY = 1000
 _LISTS = list, tuple, deque
 _NOTHING = {
     *("no", "not", "none", "noone", "nobody", "nothing", "noval", "novalue", "nil", "null"),
@@ -37,6 +41,7 @@ _NOTHING = {
 
 NONE_TAGS = ("None", "Nothing")
 """The tags of the empty option in Quint and Quorate."""
+SOME_TAGS = ("Some", "Just")
 
 
 def tagged(item: Any, tag: str) -> Any:
@@ -68,14 +73,24 @@ def is_infinity(item: Any) -> bool:
 
 
 def folded(name: str) -> str:
-    """A name without the conventions of a language: `tm_state`, `tmState` and `TM-STATE`."""
-    return name.replace("_", "").replace("-", "").replace(" ", "").casefold()
+    """A name without the conventions of a language: `tm_state`, `tmState` and `TM-STATE`.
+
+    Numbers stay as they are: `-1` is not `1`, and `v1_1` is not `v11`.
+    """
+    return _SEPARATOR.sub(lambda found: "" if found[1] else "-", name).casefold()
 
 
-def model_value(item: Any) -> str | None:
-    """Reads `"a"` and Apalache's `"a_OF_T"`, `"ModelValue_a"` and `{"#unserializable": "a"}`."""
+def model_value(item: Any, *, has_sorts: bool = False) -> str | None:
+    """Reads `"a"` and Apalache's `"a_OF_T"`, `"ModelValue_a"` and `{"#unserializable": "a"}`.
+
+    `OUT_OF_SYNC` is a name of its own, unless the input is known to be one that `has_sorts`.
+    """
     text = tagged(item, "#unserializable")
-    return _OF_SORT.sub("", text).removeprefix("ModelValue_") if isinstance(text, str) else None
+    if not isinstance(text, str) or len(text) > _LONGEST_NAME:
+        return None
+    if has_sorts or not text.isupper():
+        text = _OF_SORT.sub("", text)
+    return text.removeprefix("ModelValue_")
 
 
 def is_model_value(item: Any, name: str) -> bool:
@@ -95,11 +110,11 @@ def matching_name(name: str, names: Iterable[str]) -> str | None:
     return alike[0] if len(alike) == 1 else None
 
 
-def named_by(item: Any, names: Collection[str]) -> str | None:
+def named_by(item: Any, names: Collection[str], *, has_sorts: bool = False) -> str | None:
     """The one name for which a string or a model value stands."""
     if isinstance(item, str) and item in names:
         return item
-    if (bare := model_value(item)) is None:
+    if (bare := model_value(item, has_sorts=has_sorts)) is None:
         return None
     return matching_name(tagged(item, "#unserializable"), names) or matching_name(bare, names)
 
@@ -112,7 +127,8 @@ class Members:
     """
 
     def __init__(self, members: Iterable[Value], aliases: Mapping[str, Value] = {}) -> None:
-        """`aliases` are further names, which count as much as the members' own."""
+        """`aliases` are the names in TLA+. With them, the input is from a tool that has sorts."""
+        self._has_sorts = bool(aliases)
         self._exact: dict[str, Value] = {}
         self._values: dict[Hashable, list[Value]] = {}
         self._lower: dict[str, list[Value]] = {}
@@ -128,6 +144,7 @@ class Members:
                 self._add_name(name_of(member) if isinstance(member, Enum) else member, member)
             if isinstance(member, Flag):
                 self._flag = type(member)
+                self._folded_values.setdefault("none", [self._flag(0)])
             for name, other in getattr(type(member), "__members__", {}).items():
                 if other is member:
                     self._add_name(name, member)
@@ -141,19 +158,25 @@ class Members:
 
     def readings(self, item: Any) -> list[Value]:
         """The member with exactly this name; else the one with this value, then similar names."""
+        if found := self._spelled(item):
+            return found
+        name = item["tag"] if is_variant(item) and without_payload(item.get("value")) else item
+        if isinstance(name, str) and (found := self._spelled(name)):
+            return found
+        if (bare := model_value(name, has_sorts=self._has_sorts)) is not None:
+            return self._spelled(bare)
+        return []
+
+    def _spelled(self, item: Any) -> list[Value]:
         if isinstance(item, str) and item in self._exact:
             return [self._exact[item]]
-        found = self._values.get(_comparable(item), [])
+        found: list[Value] = []
+        with contextlib.suppress(RecursionError):  # No member has such a value.
+            found = self._values.get(_comparable(item), [])
         if isinstance(item, str):
             alike = self._lower.get(item.lower()) or self._folded.get(folded(item), [])
             found = [*dict.fromkeys(found + alike)] or self._folded_values.get(folded(item), [])
-        if found:
-            return found
-        if is_variant(item) and without_payload(item.get("value")):
-            return self.readings(item["tag"])
-        if (bare := model_value(item)) not in (None, item):
-            return self.readings(bare)
-        return self._combinations(item) if self._flag else []
+        return found or (self._combinations(item) if self._flag else [])
 
     def _combinations(self, item: Any) -> list[Value]:
         if (bits := integer(item)) is not None:
@@ -200,10 +223,19 @@ def node_number(item: Any) -> int | None:
 
 
 def node(item: Any, nodes: Sequence[Node], first: int = 1) -> Node | None:
-    """Reads a node's name, also as a model value, or its number counted from `first`."""
+    """Reads a node's name, also as a model value, or its number counted from `first`.
+
+    A number does not count if the nodes are of several sets, as `client1` and `server1` are.
+    """
     if (number := node_number(item)) is not None:
-        return nodes[number - first] if 0 <= number - first < len(nodes) else None
+        is_known = 0 <= number - first < len(nodes)
+        return nodes[number - first] if is_known and are_of_one_set(nodes) else None
     return next((own for own in nodes if is_model_value(item, own.name)), None)
+
+
+def are_of_one_set(nodes: Sequence[Node]) -> bool:
+    """True if the names of some nodes differ only in their numbers."""
+    return len({own.name.rstrip(string.digits) for own in nodes}) == 1
 
 
 def nodes_in_order(names: Collection[Any], nodes: Sequence[Node]) -> dict[Any, Node]:
@@ -213,7 +245,9 @@ def nodes_in_order(names: Collection[Any], nodes: Sequence[Node]) -> dict[Any, N
     """
     numbered = {}
     for name in names:
-        if numbers := re.findall(r"(?:^-)?[0-9]{1,30}", _OF_SORT.sub("", str(name))):
+        if numbers := re.findall(
+            r"(?:^-)?[0-9]{1,30}", model_value(str(name), has_sorts=True) or ""
+        ):
             numbered[int(numbers[-1])] = name
     if len(numbered) != len(names):
         return {}
@@ -244,23 +278,23 @@ def without_payload(item: Any) -> bool:
 
 
 def is_none(item: Any) -> bool:
-    """True for `null`, and for a variant with the tag `None` or `Nothing`."""
-    return item is None or (
-        type(item) is dict and item.get("tag") in NONE_TAGS and is_variant(item)
-    )
+    """True for `null`, and for a variant with the tag `None` or `Nothing` and no payload."""
+    if type(item) is not dict or item.get("tag") not in NONE_TAGS:
+        return item is None
+    return is_variant(item) and without_payload(item.get("value"))
 
 
 def means_nothing(item: Any) -> bool:
-    """True for `""` or a name such as `NoOne`. That is None only if it is no other value."""
+    """True for `""` or a name such as `NoOne`. It may be None if it is no other value."""
     if is_variant(item) and without_payload(item.get("value")):
         item = item["tag"]
-    words = _WORDS.findall(model_value(item) or "")
+    words = _WORDS.findall(model_value(item, has_sorts=True) or "")
     return item == "" or (bool(words) and words[0].lower() in _NOTHING and not words[-1].isdigit())
 
 
 def contents(item: Any) -> list[Any]:
     """The readings of an option's value: the item itself, or the `payloads` of the tag `Some`."""
-    is_some = type(item) is dict and item.get("tag") == "Some" and "value" in item
+    is_some = type(item) is dict and item.get("tag") in SOME_TAGS and "value" in item
     return payloads(item["value"]) if is_some else [item]
 
 
@@ -343,9 +377,11 @@ def keys(name: Any) -> Sequence[Any]:
 @lru_cache(maxsize=4096)
 def _keys_in(text: str) -> Sequence[Any]:
     found: list[Any] = [text]
+    if text != text.strip():
+        return found
     with contextlib.suppress(ValueError, RecursionError):
         found.append(json.loads(text))
-    if (printed := parsed(text)) not in found:
+    if (printed := parsed(text, _MOST_NUMBERS_IN_KEY)) not in found:
         found.append(printed)
     return found
 
@@ -353,16 +389,25 @@ def _keys_in(text: str) -> Sequence[Any]:
 # --- Records ---
 
 
+class _OnlyField(list[Any]):
+    """A list that is taken for a record's only field. Doing so again might never end."""
+
+
 class RecordForm:
     """Reads the fields of one class of records. A reading may lack some of them.
 
-    A tuple of fixed length has no `name`. `exported` has other names of the fields.
+    A tuple of fixed length has no `name`. `exported` has the names of the fields in TLA+. With it,
+    the input is from a tool that has sorts.
     """
 
-    def __init__(self, name: str, fields: Iterable[Any], exported: Mapping[str, str] = {}) -> None:
+    def __init__(
+        self, name: str, fields: Iterable[Any], exported: Mapping[str, str] | None = None
+    ) -> None:
         self.name = name
+        self._has_sorts = exported is not None
         self.fields = dict.fromkeys(fields).keys()
-        self._exported = {own: other for own, other in exported.items() if own != other}
+        self._has_one_field = bool(name) and len(self.fields) == 1
+        self._exported = {own: other for own, other in (exported or {}).items() if own != other}
 
     def readings(self, item: Any) -> list[Fields]:
         """The readings of an item that is known to be of this class."""
@@ -370,16 +415,23 @@ class RecordForm:
             if item.keys() <= self.fields and "tag" not in item:
                 return [item]
             if item.get("tag") == self.name and is_variant(item) and "tag" not in self.fields:
-                return self._payload(item.get("value"))
+                return self.named(item)
         found = self.named(item) + self.unnamed(item)
-        if len(self.fields) == 1 and self.name and row(item) is not None:
-            found.append(dict.fromkeys(self.fields, item))  # The list may be the only field.
+        is_new = self._has_one_field and type(item) is not _OnlyField
+        if is_new and (parts := row(item)) is not None:
+            found.append(dict.fromkeys(self.fields, _OnlyField(parts)))
         return found
+
+    def untyped_readings(self, item: Any) -> list[Fields]:
+        """The readings where no type can choose. An item then stands for one record of a class."""
+        return [] if isinstance(item, str) else self.named(item)[:1] + self.unnamed(item)
 
     def unnamed(self, item: Any) -> list[Fields]:
         """Reads an object with the fields in any case, or a list of them in order."""
         if not self.fields and without_payload(item):
             return [{}]
+        if self._has_one_field and type(item) is _OnlyField:
+            return []
         if (parts := row(item)) is not None:
             is_whole = len(parts) == len(self.fields)
             return [dict(zip(self.fields, parts, strict=True))] if is_whole else []
@@ -389,9 +441,9 @@ class RecordForm:
     def named(self, item: Any) -> list[Fields]:
         """Reads a variant, the name alone, a list that begins with it, or an object that has it."""
         if is_variant(item) and self.is_name(item["tag"]):
-            return self._payload(item.get("value"))
+            return self._payload(item["value"]) if "value" in item else [{}]
         if self.is_name(item):
-            return self._payload([])
+            return [{}, *self._payload([])] if self._has_one_field else [{}]
         if parts := row(item):
             first, *rest = parts
             is_whole = len(rest) == len(self.fields) and self.is_name(first)
@@ -402,18 +454,18 @@ class RecordForm:
 
     def is_name(self, item: Any) -> bool:
         """True if an item is the name of the class."""
-        return bool(self.name) and named_by(item, (self.name,)) is not None
+        if not self.name or item == self.name:
+            return bool(self.name)
+        return named_by(item, (self.name,), has_sorts=self._has_sorts) is not None
 
     def _payload(self, payload: Any) -> list[Fields]:
         """The fields by name or in order, the value of the only one, or nothing."""
-        if type(payload) is dict and len(payload) > 1 and payload.keys() == self.fields:
+        if type(payload) is dict and payload.keys() == self.fields:
             return [payload]
         found = self.unnamed(payload)
-        if len(self.fields) == 1:
-            found.append(dict.fromkeys(self.fields, payload))
-        if without_payload(payload) and {} not in found:
-            found.append({})
-        return found
+        if self._has_one_field:
+            return [*found, dict.fromkeys(self.fields, payload)]
+        return found or ([{}] if without_payload(payload) else [])
 
     def split(self, item: Any) -> tuple[Fields | None, Fields]:
         """The fields in an object, and its other entries. None if the item is no object."""
@@ -443,13 +495,14 @@ def variants(item: Any, forms: Sequence[RecordForm]) -> Iterator[list[tuple[Reco
     """The readings of a union of records, in groups. The first group in which one fits counts.
 
     A record is told by its name, else by having exactly these fields, else by being the only one
-    that fits.
+    that has more. A record with a wrong value in it is not a part of another.
     """
     if is_variant(item) and (own := [form for form in forms if form.name == item["tag"]]):
         forms = own
     elif type(item) is dict and (own := [form for form in forms if form.fields == item.keys()]):
         yield [(form, item) for form in own]
-    yield [(form, given) for form in forms for given in form.named(item)]
+    named = [(form, given) for form in forms for given in form.named(item)]
+    yield named
     unnamed = [(form, given) for form in forms for given in form.unnamed(item)]
-    yield [(form, given) for form, given in unnamed if len(given) == len(form.fields)]
-    yield [(form, given) for form, given in unnamed if len(given) < len(form.fields)]
+    whole = [(form, given) for form, given in unnamed if len(given) == len(form.fields)]
+    yield whole if whole or named else unnamed

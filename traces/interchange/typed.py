@@ -15,9 +15,10 @@ from quorate.language.ir.dicts import is_ordered
 from quorate.language.ir.unions import INFINITY, content, family, is_variant
 from quorate.language.schema.recursive_records import require_capacity
 from quorate.language.spellings import table
-from quorate.language.spellings.ambiguities import Ambiguities, Likeness, likeness
+from quorate.language.spellings.ambiguities import Ambiguities, Likeness, Reading, likeness
 from quorate.language.values.core import Node, Text, Value
 from quorate.language.values.universe import Universe
+from quorate.support.suggestions import brief
 
 from ..itf.values import Json, fail, scalar
 from ..trace import TraceError
@@ -97,9 +98,9 @@ class TypedReader(ABC):
         """Other names of members."""
         return {}
 
-    def _exported(self, kind: types.RecordType) -> Mapping[str, str]:
+    def _exported(self, kind: types.RecordType) -> Mapping[str, str] | None:
         """Other names of fields."""
-        return {}
+        return None
 
     def _repeated(self, key: Value, earlier: Value, value: Value, where: str) -> None:
         """Take note of a key that occurs again. Its last value counts."""
@@ -137,21 +138,16 @@ class TypedReader(ABC):
     def _form(self, kind: types.RecordType) -> table.RecordForm:
         if id(kind) not in self._known:
             names = [name for name, _ in kind.fields]
-            if types.is_tuple(kind):
-                self._known[id(kind)] = kind, table.RecordForm("", names)
-            else:
-                self._known[id(kind)] = (
-                    kind,
-                    table.RecordForm(kind.name, names, self._exported(kind)),
-                )
+            form = table.RecordForm("", names)
+            if not types.is_tuple(kind):
+                form = table.RecordForm(kind.name, names, self._exported(kind))
+            self._known[id(kind)] = kind, form
         found: table.RecordForm = self._known[id(kind)][1]
         return found
 
     def _record(self, item: Json, kind: types.RecordType, where: str) -> Value:
         form = self._form(kind)
         if readings := form.readings(item):
-            if len(readings) == 1:
-                return self._fields(readings[0], kind, where)
             read = partial(self._fields, kind=kind, where=where)
             return self.ambiguities.choose(item, self._preferred(readings), read, where)
         if not form.name:
@@ -207,18 +203,18 @@ class TypedReader(ABC):
         named = [variant for variant in plain if not types.is_string(content(variant))]
         if isinstance(item, str) and named:
             with contextlib.suppress(TraceError):
-                for variant, value in self.ambiguities.fitting(named, read):
-                    if likeness(item, value) is Likeness.EXACT:
-                        return read(variant)
+                for reading in self.ambiguities.fitting(item, named, read, where):
+                    if likeness(item, reading.value) is Likeness.EXACT:
+                        return self.ambiguities.keep(reading)
         # A list is a collection before it is a record, and an object is a record before a map.
         options: list[types.RecordType | None] = [*plain]
         if records:
             options.insert(0 if isinstance(item, dict) else len(options), None)
-        found = self.ambiguities.fitting(options, read)
-        found.sort(key=lambda reading: likeness(item, reading[1]))
-        return self._one_of(item, found) or self.ambiguities.take(item, found, read, where)
+        found = self.ambiguities.fitting(item, options, read, where)
+        found.sort(key=lambda reading: likeness(item, reading.value))
+        return self._one_of(item, found) or self.ambiguities.take(item, found, where)
 
-    def _one_of(self, item: Json, found: Sequence[tuple[types.RecordType | None, Value]]) -> Value:
+    def _one_of(self, item: Json, found: Sequence[Reading[types.RecordType | None]]) -> Value:
         """Something that stands for several readings at once, if the subclass has that."""
         return None
 
@@ -231,14 +227,12 @@ class TypedReader(ABC):
         errors = []
         for group in filter(None, table.variants(item, list(kinds))):
             try:
-                if len(group) == 1:
-                    return self.ambiguities.attempt(partial(read, group[0]))
-                found = self.ambiguities.fitting(group, read)
+                found = self.ambiguities.fitting(item, group, read, where)
             except TraceError as error:
                 errors.append(error)
                 continue
-            if len({form for (form, _), _ in found}) == 1:
-                return self.ambiguities.take(item, self._preferred(found), read, where)
+            if len({reading.candidate[0] for reading in found}) == 1:
+                return self.ambiguities.take(item, self._preferred(found), where)
             errors.clear()
             break
         names = ", ".join(variant.name for variant in variants)
@@ -268,7 +262,7 @@ class TypedReader(ABC):
         is_object = isinstance(item, dict) and "#map" not in item
         entries: dict[Value, Value] = {}
         for name, part in pairs:
-            place = f"{where}[{name}]"
+            place = f"{where}[{brief(str(name))}]"
             key = self._key(name, keys, place, is_in_object=is_object)
             value = self.value(part, values, place)
             if key in entries:
@@ -278,20 +272,17 @@ class TypedReader(ABC):
 
     def _key(self, name: Json, kind: types.Type, where: str, *, is_in_object: bool) -> Value:
         readings = table.keys(name)
-        if len(readings) == 1:
+        if len(readings) == 1 or types.is_string(kind):
             return self._element(name, kind, where)
         if isinstance(kind, types.IntType | types.BoolType):
             return self._element(readings[1], kind, where)
         if is_in_object and not isinstance(kind, _SCALARS):
             readings = self._preferred(readings)
-
-        def read(reading: Json) -> Value:
-            return self._element(reading, kind, where)
-
-        found = self.ambiguities.fitting(readings, read)
+        read = partial(self._element, kind=kind, where=where)
+        found = self.ambiguities.fitting(name, readings, read, where)
         if is_in_object and isinstance(kind, types.UnionType):
-            self.ambiguities.note_keys(name, [key for _, key in found], where)
-        return read(found[0][0])
+            self.ambiguities.note_keys(name, [reading.value for reading in found], where)
+        return self.ambiguities.keep(found[0])
 
     def _collection(self, item: Json, kind: types.Collection, where: str) -> Value:
         require_capacity(kind)

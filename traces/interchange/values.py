@@ -132,7 +132,9 @@ class ForeignValueReader(TypedReader):
             case _:
                 return False
         given = item["tag"] if table.is_variant(item) else item
-        return given in names if given in table.NONE_TAGS else bool(table.named_by(given, names))
+        if given in table.NONE_TAGS:
+            return given in names
+        return table.named_by(given, names, has_sorts=True) is not None
 
     def _record(self, item: Json, kind: types.RecordType, where: str) -> Value:
         return super()._record(self._without_extras(item, [kind], where), kind, where)
@@ -144,7 +146,7 @@ class ForeignValueReader(TypedReader):
         """A variant may have more fields than the spec's record, as a state has more variables."""
         if not table.is_variant(item):
             return item
-        tag = table.named_by(item["tag"], [kind.name for kind in kinds])
+        tag = table.named_by(item["tag"], [kind.name for kind in kinds], has_sorts=True)
         for form in (self._form(kind) for kind in kinds if kind.name == tag):
             given, others = form.split(item.get("value"))
             if others and len(given or ()) == len(form.fields):

@@ -144,10 +144,11 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
     """The result of the usual cluster, with the runs and failures of another."""
     reached = tuple(dict.fromkeys((*total.coverage.reached, *more.coverage.reached)))
     unreached = tuple(name for name in total.coverage.unreached if name not in reached)
+    ambiguous = tuple(dict.fromkeys((*total.coverage.ambiguous, *more.coverage.ambiguous)))
     return replace(
         total,
         failures=[replace(x, found_in_run=total.runs + x.found_in_run) for x in more.failures],
-        coverage=replace(total.coverage, reached=reached, unreached=unreached),
+        coverage=replace(total.coverage, reached=reached, unreached=unreached, ambiguous=ambiguous),
         steered=total.steered + more.steered,
         runs=total.runs + more.runs,
         events=total.events + more.events,

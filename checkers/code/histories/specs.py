@@ -28,6 +28,7 @@ from quorate.language.declare.members import evaluated
 from quorate.language.machine import MachineStep
 from quorate.language.spec import Spec
 from quorate.language.spellings import table
+from quorate.language.spellings.ambiguities import are_same
 from quorate.language.spellings.declared import DeclaredReader, Unfit, is_of_nodes
 from quorate.language.values.core import Node
 from quorate.language.values.labels import Trap
@@ -113,8 +114,9 @@ class SpecModel(SequentialModel):
         nodes = {one.name: one for one in self._machine.program.hints.nodes}
         for one in self._budget.each(operations) if nodes else ():
             for text in _texts((one.process, one.key, one.value, one.result)):
-                if text in nodes:
-                    self._values.aliases[nodes[text]] = text
+                name = text if text in nodes or "_" not in text else table.model_value(text)
+                if name in nodes:
+                    self._values.aliases[nodes[name]] = name
         if any(node.sort.ordered for node in nodes.values()):
             self._order_nodes(operations, [node for node in nodes.values() if node.sort.ordered])
         yield
@@ -183,11 +185,12 @@ class SpecModel(SequentialModel):
                 item = _python(given[parameter])
                 where = f"{parameter} of {name}"
                 try:
-                    values.append(self._values.read(item, kind, where, is_lenient=True))
-                except Unfit:
+                    values.append(self._values.read(item, kind, where, is_argument=True))
+                except Unfit as error:
                     given_text = shown(given[parameter])
                     problem = f"{parameter} of {self.name}.{name} cannot be {given_text}"
-                    raise BadOperation(problem + _allowed(kind)) from None
+                    reason = f": {error}" if error.args else _allowed(kind)
+                    raise BadOperation(problem + reason) from None
             (binding,) = self._machine.arguments(rule).binding_of(values)
             self._calls[self.identity(one)] = self._telling[name], binding
 
@@ -322,7 +325,7 @@ class SpecModel(SequentialModel):
             return True
         if not self._typed_answers:
             return False
-        return bool(self._typed_answers.get((self._action(one), one.result), NOTHING) == result)
+        return are_same(self._typed_answers.get((self._action(one), one.result), NOTHING), result)
 
     def answer(self, ours: Any) -> Any:
         """A result as a value of the history."""

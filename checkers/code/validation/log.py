@@ -312,15 +312,14 @@ class _EventReader:
         )
 
     def _numbered(self, number: int, where: str) -> str:
-        """The name of an event's node. Its number is enough if only one sort has such a node."""
+        """The name of an event's node. Its number is enough if the spec has one set of nodes."""
         if self._instance.universe.of_tla:
             return str(number)
-        sorts = self._instance.universe.nodes.values()
-        names = [found.name for nodes in sorts if (found := table.node(number, nodes))]
-        if len(names) != 1:
-            allowed = " or ".join(names) or "the name of a node, or its number from 1"
-            raise fail(f"{where}, node", allowed, number)
-        return names[0]
+        nodes = [node for sort in self._instance.universe.nodes.values() for node in sort]
+        if (node := table.node(number, nodes)) is None:
+            or_number = ", or its number from 1" if table.are_of_one_set(nodes) else ""
+            raise fail(f"{where}, node", f"the name of a node{or_number}", number)
+        return node.name
 
     def _named(self, actions: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (actions,) if isinstance(actions, str) else actions

@@ -24,6 +24,7 @@ from quorate.language.ir import types
 from quorate.language.ir.capacity import admits
 from quorate.language.ir.unions import SEQUENCES, SETS, content, family
 from quorate.language.spellings import table
+from quorate.language.spellings.ambiguities import Reading
 from quorate.language.values.core import FrozenBag, FrozenMap, Node, Text, Value
 from quorate.language.values.frozen_dicts import CLASSES
 from quorate.language.values.tuples import field_value
@@ -227,9 +228,9 @@ class PatternParser(TypedReader):
         if type(item) in (int, str):  # A log repeats the same few names and numbers.
             if known := self._plain.get((id(kind), item)):
                 return known[1]
-            notes = len(self.ambiguities.notes)
+            guesses = self.ambiguities.guesses
             value = super().value(item, kind, where)
-            if len(self.ambiguities.notes) == notes:  # A note may yet be taken back.
+            if self.ambiguities.guesses == guesses:  # A note may yet be taken back.
                 self._plain[id(kind), item] = _pattern(value), value, kind  # kept, so the id stays
             return value
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
@@ -267,31 +268,37 @@ class PatternParser(TypedReader):
         return told
 
     def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
-        """A type of strings that can grow takes a string as it is, in whatever case."""
-        if types.is_string(kind) and isinstance(item, str) and admits(kind.members, item):
+        """A string is data, in which case counts. The IR does not tell `str` from a `Literal`."""
+        if not types.is_string(kind):
+            return super()._member(item, kind, where)
+        if isinstance(item, str) and admits(kind.members, item):
             return Text(item)
-        return super()._member(item, kind, where)
+        raise fail(where, "one of " + ", ".join(kind.members), item)
 
     def _node(self, item: Json, sort: types.NodeSort, where: str) -> Node:
-        if (node := table.node(item, self.universe.nodes[sort.name])) is not None:
+        nodes = self.universe.nodes[sort.name]
+        if (node := table.node(item, nodes)) is not None:
             return node
         names = self._nodes[sort.name]
         if hint := counted_from_zero(item, names):
             raise TraceError(f"{where}: no node {item!r}{hint}")
-        raise fail(where, f"one of {', '.join(names)}, or its number from 1", item)
+        or_number = ", or its number from 1" if table.are_of_one_set(nodes) else ""
+        raise fail(where, f"one of {', '.join(names)}{or_number}", item)
 
     def _option(self, item: Json, inner: types.Type, where: str) -> Value:
         value = super()._option(item, inner, where)
         return NotNonePattern(value) if type(value) in _PARTIAL else value
 
-    def _one_of(self, item: Json, found: Sequence[tuple[types.RecordType | None, Value]]) -> Value:
+    def _one_of(self, item: Json, found: Sequence[Reading[types.RecordType | None]]) -> Value:
         """An array may be a tuple or a set."""
         boxes = [
-            _pattern(value)
-            for variant, value in found
-            if variant and family(content(variant)) in (SEQUENCES, SETS)
+            reading
+            for reading in found
+            if reading.candidate and family(content(reading.candidate)) in (SEQUENCES, SETS)
         ]
-        return OneOfPattern(tuple(boxes)) if isinstance(item, list) and len(boxes) > 1 else None
+        if not isinstance(item, list) or len(boxes) < 2:
+            return None
+        return OneOfPattern(tuple(_pattern(self.ambiguities.keep(box)) for box in boxes))
 
     def _element(self, item: Json, kind: types.Type, where: str) -> Value:
         value = self.value(item, kind, where)
@@ -313,7 +320,7 @@ class PatternParser(TypedReader):
 
     def _map(self, item: Json, kind: Keyed, where: str) -> Value:
         """Only an object may leave keys out. A shorter list would not say which they are."""
-        is_listed = type(kind) is types.MapType and (type(item) is not dict or "#tup" in item)
+        is_listed = type(kind) is types.MapType and type(item) is not dict
         pairs = table.listed_entries(item) if is_listed else None
         if pairs is not None and len(pairs) != (count := types.cardinality(kind.key)):
             raise fail(where, f"an object, or an array of {count}", item)

@@ -79,9 +79,10 @@ def matches(item: Json, value: Value) -> bool:
     if isinstance(value, tuple) and not is_record(value):
         if isinstance(item, dict) and item and item.keys() <= {"length", "last"}:
             return _ends_so(item, value)
-        is_function = isinstance(value, TlaValue) or not item or table.is_unordered(item)
-        if (parts := table.row(item) if is_function else table.sequence(item)) is not None:
+        if (parts := table.row(item)) is not None:
             return len(parts) == len(value) and all(map(matches, parts, value))
+        if not isinstance(value, TlaValue):
+            return bool(item == {})  # It gives neither the length nor the last element.
     return _has_entries(item, value)
 
 
@@ -91,10 +92,12 @@ def _listed(item: Json, key: str) -> list[Json] | None:
 
 
 def _is_member(item: Json, member: Enum) -> bool:
-    """Nothing can be noted here, so a name in another case has to have one reading."""
-    if type(item) is not bool and item in (name_of(member), member.value):
+    """An exact name comes before a value. A name in another case has to have one reading."""
+    if item == name_of(member):
         return True
-    return item is not None and table.members_in(type(member)).readings(item) == [member]
+    readings = table.members_in(type(member)).readings(item)
+    is_value = type(item) is not bool and item == member.value
+    return member in readings if is_value else item is not None and readings == [member]
 
 
 def _is_written_float(item: Json, value: Value) -> bool:
@@ -105,7 +108,7 @@ def _has_fields(item: Json, record: Value) -> bool:
     fields = dict(record_fields(record))
     if tagged(item, "#map") is not item or not isinstance(item, dict | list):
         return _has_entries(item, record)
-    readings = table.record_form(record_name(record), tuple(fields)).readings(item)
+    readings = table.record_form(record_name(record), tuple(fields)).untyped_readings(item)
     return any(all(matches(x, fields[name]) for name, x in given.items()) for given in readings)
 
 

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import marshal
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property, lru_cache, partial
 from typing import Any
 
-from quorate.support.suggestions import suggestion
+from quorate.support.suggestions import brief, suggestion
 
 from ...collections.collections import Bag, Map, Seq, Set
 from ...collections.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap
@@ -17,7 +16,7 @@ from ...cpython.declared_types import DeclaredCollection, DeclaredMap
 from ...cpython.library import is_frozen
 from ...cpython.views import object_view
 from ...spellings import table
-from ...spellings.ambiguities import Likeness, likeness
+from ...spellings.ambiguities import Likeness, Reading, likeness
 from ...values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...values.frozen_dicts import OrderedItems
 from ...values.reported import UNKNOWN, Unknown, has_unknown
@@ -70,7 +69,10 @@ class CachingDecoder(Decoder):
         if value is None:
             if len(self._values) > _MOST_REMEMBERED:
                 self._values.clear()
-            value = self._values[key] = super().decode(report)
+            guesses = self.context.ambiguities.guesses
+            value = super().decode(report)
+            if self.context.ambiguities.guesses == guesses:  # A note may yet be taken back.
+                self._values[key] = value
         return value
 
     def live(self, value: Value, *, private: bool) -> Any:
@@ -185,11 +187,14 @@ class BagDecoder(_CollectionDecoder):
         if pairs is None or table.elements(report) is not None:
             counts = dict(Counter(self._elements(report, table.elements)))
         else:
-            counts = {self.element.decode_key(x): self._copies(report, n) for x, n in pairs}
+            counts = {}
+            for name, copies in pairs:
+                element = self.element.decode_key(name)
+                self.context.ambiguities.put(counts, element, self._copies(report, copies))
         return UNKNOWN if self._has_unknown(counts) else FrozenBag(+Counter(counts))
 
     def _copies(self, report: Any, copies: Any) -> int:
-        count = table.node_number(copies) if isinstance(copies, str) else table.integer(copies)
+        count = table.node_number(copies)
         if count is None or count < 0:
             raise self.wrong(report)
         return count
@@ -256,7 +261,7 @@ class MapDecoder(CachingDecoder):
             try:
                 self.context.ambiguities.put(given, key_of(name), self.value.decode(item))
             except WrongReport as error:
-                raise error.inside(f"[{name}]") from None
+                raise error.inside(f"[{brief(str(name))}]") from None
         items = self._defaults | given
         if len(items) > len(self._defaults) and self._default is not UNKNOWN:
             items = {k: v for k, v in items.items() if k in self._defaults or v != self._default}
@@ -338,8 +343,6 @@ class RecordDecoder(CachingDecoder):
 
     def _decode(self, report: Any) -> Value:
         readings = self._readings(report)
-        if len(readings) == 1:
-            return self._made(report, readings[0])
         return self.context.ambiguities.choose(report, readings, partial(self._made, report))
 
     def _made(self, report: Any, given: table.Fields) -> Value:
@@ -360,10 +363,11 @@ class RecordDecoder(CachingDecoder):
     def _readings(self, report: Any) -> list[table.Fields]:
         if type(report) is dict and (readings := self.form.readings(report)):
             return readings
-        is_object = type(report).__module__ != "builtins" and not isinstance(report, Mapping)
+        is_object = type(report).__module__ != "builtins" and not isinstance(report, Mapping | list)
         if is_object and all(hasattr(report, str(name)) for name in self.fields):
             return [{name: getattr(report, name) for name in self.fields}]
-        if readings := self.form.readings(list(report) if isinstance(report, ORDERED) else report):
+        is_library = isinstance(report, ORDERED) and table.row(report) is None
+        if readings := self.form.readings(list(report) if is_library else report):
             return readings
         is_named = table.is_variant(report) and self.form.is_name(report["tag"])
         for name in self.form.split(report.get("value") if is_named else report)[1]:
@@ -425,70 +429,83 @@ class UnionDecoder(Decoder):
         return self.context.ambiguities.option(report, self._content, names=self._records)
 
     def _content(self, report: Any) -> Value:
-        return self._variant(report).decode(report)
+        if variant := self._named(report):
+            return variant.decode(report)
+        if not (found := self._readings(report)):
+            return self._last_resort(report).decode(report)
+        return self.context.ambiguities.take(report, found if type(report) in _JSON else found[:1])
 
     def decode_key(self, report: Any) -> Value:
         """See `Decoder`."""
         readings = table.keys(report)
         if len(readings) == 1 or len(self.variants) == 1:
             return super().decode_key(report)
-        keys = [key for _, key in self.context.ambiguities.fitting(readings, self.decode)]
-        self.context.ambiguities.note_keys(report, keys)
-        return keys[0]
+        found = self.context.ambiguities.fitting(report, readings, self.decode)
+        self.context.ambiguities.note_keys(report, [reading.value for reading in found])
+        return self.context.ambiguities.keep(found[0])
 
-    def _variant(self, report: Any) -> Decoder:
+    def _named(self, report: Any) -> Decoder | None:
         if len(self.variants) == 1:
             return self.variants[0]
         tag = str(report.get("tag")) if type(report) is dict else type(report).__name__
-        if tag in self._records:
-            return self._records[tag]
-        fitting = self._told_apart(report, [x for x in self.variants if _fits(x, report)])
-        if len(fitting) > 1:
-            values = {variant: variant.decode(report) for variant in fitting}
-            fitting.sort(key=lambda variant: likeness(report, values[variant]) is Likeness.FOREIGN)
-            if type(report) in _JSON:
-                self.context.ambiguities.first(report, [values[variant] for variant in fitting])
-        fitting += [variant for variant in self.variants if isinstance(variant, PayloadDecoder)]
-        if not fitting and table.integer(report) is not None:
-            nodes = [variant for variant in self.variants if isinstance(variant, NodeDecoder)]
-            fitting += nodes if len(nodes) == 1 else []
-        if not fitting:
-            raise self.wrong(report)
-        return fitting[0]
+        return self._records.get(tag)
 
-    def _told_apart(self, report: Any, fitting: list[Decoder]) -> list[Decoder]:
-        """The variants that fit, with no choice left between records."""
-        records = {x.form: x for x in fitting if isinstance(x, RecordDecoder)}
+    def _readings(self, report: Any) -> list[Reading[Decoder]]:
+        """The readings by the variants that fit, with the one to take first."""
+        variants = [variant for variant in self.variants if _may_fit(variant, report)]
+        found = self.context.ambiguities.fitting(
+            report, variants, lambda variant: variant.decode(report), may_be_none=True
+        )
+        found = self._told_apart(report, found)
+        if len(found) > 1:
+            found.sort(key=lambda reading: likeness(report, reading.value) is Likeness.FOREIGN)
+        return found
+
+    def _last_resort(self, report: Any) -> Decoder:
+        """A payload may be anything, and a number that is nothing else is a node's."""
+        for variant in self.variants:
+            if isinstance(variant, PayloadDecoder):
+                return variant
+        nodes = [variant for variant in self.variants if isinstance(variant, NodeDecoder)]
+        if len(nodes) != 1 or table.integer(report) is None:
+            raise self.wrong(report)
+        return nodes[0]
+
+    def _told_apart(self, report: Any, found: list[Reading[Decoder]]) -> list[Reading[Decoder]]:
+        """The readings, with no choice left between records."""
+        records = {x.candidate.form: x for x in found if isinstance(x.candidate, RecordDecoder)}
         if len(records) < 2:
-            return fitting
-        by_place = [x for x in records.values() if table.row(report) and x.form.unnamed(report)]
+            return found
+        by_place = [x for form, x in records.items() if table.row(report) and form.unnamed(report)]
         if len(by_place) == 1:  # The others would take its first field for their name.
-            return [*by_place, *(x for x in fitting if x not in by_place)]
+            return [*by_place, *(x for x in found if x is not by_place[0])]
         group = next(filter(None, table.variants(report, list(records))), [])
         if len(forms := {form for form, _ in group}) == 1:
             return [records[forms.pop()]]
-        if others := [variant for variant in fitting if not isinstance(variant, RecordDecoder)]:
+        if others := [x for x in found if not isinstance(x.candidate, RecordDecoder)]:
             self.context.ambiguities.note(report, "as no record, but may be one")
             return others
-        name = next(iter(records.values())).cls.__name__
+        name = next(iter(records)).name or "..."
         raise self.wrong(report, f'name the variant: {{"tag": "{name}", "value": ...}}')
 
     def _live(self, value: Value, *, private: bool) -> Any:
         if isinstance(value, int | str | Node | None):
             return value
-        return self._variant(value).live(value, private=private)
+        variant = self._named(value)
+        if variant is None:
+            found = self._readings(value)
+            variant = found[0].candidate if found else self._last_resort(value)
+        return variant.live(value, private=private)
 
     def blank(self) -> Value:
         """None for an option."""
         return None if self._is_optional else UNKNOWN
 
 
-def _fits(variant: Decoder, report: Any) -> bool:
+def _may_fit(variant: Decoder, report: Any) -> bool:
+    """In a union, a number is no node, and an unknown name is no further member."""
     if isinstance(variant, NodeDecoder) and table.integer(report) is not None:
         return False
     if isinstance(variant, MemberDecoder | NodeDecoder):
         return variant.member(report) is not UNKNOWN
-    with contextlib.suppress(WrongReport):
-        variant.decode(report)
-        return True
-    return False
+    return True

@@ -406,14 +406,11 @@ _FAILURES = Exception, ActionDisabled, NotReported, RangeTooWide
 
 
 def _initial_value(decoder: Decoder, initial: Any) -> Value:
-    ambiguities = decoder.context.ambiguities
-    notes = dict(ambiguities.notes)
     try:
-        return decoder.decode(initial)
+        # The spec's own object is no spelling, so the notes of its reading are not kept.
+        return decoder.context.ambiguities.fitting(initial, [initial], decoder.decode)[0].value
     except (WrongReport, RecursionError):  # Python does not hold a spec to its annotations.
         return UNKNOWN
-    finally:
-        ambiguities.notes = notes  # The spec's own object is no spelling.
 
 
 def _gap_of(error: BaseException, subject: str) -> Gap:

@@ -38,9 +38,7 @@ class VariableContext:
     decoders: list[Decoder] = field(default_factory=list)
     may_have_unknown: bool = False
     unknowns_made: int = 0
-    ambiguities: Ambiguities = field(
-        default_factory=lambda: Ambiguities(WrongReport, keeps_notes=True)
-    )
+    ambiguities: Ambiguities = field(default_factory=lambda: Ambiguities(WrongReport))
 
 
 class Decoder:

@@ -185,7 +185,7 @@ VOTE = {"term": 2, "is_granted": True}
 SPELLINGS = {
     "number": [1, 1.0, {"#bigint": "1"}],
     "role": [
-        *("NEW_LEADER", "new_leader", "NewLeader", "new-leader", 20, "NEW_LEADER_OF_ROLE"),
+        *("NEW_LEADER", "new_leader", "NewLeader", "new-leader", 20, "NewLeader_OF_ROLE"),
         {"tag": "NewLeader", "value": {"#tup": []}},
     ],
     "access": ["R|W", "W|R", ["W", "R"], 3],
@@ -193,7 +193,7 @@ SPELLINGS = {
         *("server2", 2, "2", 2.0, {"#bigint": "2"}, "ModelValue_server2", "server2_OF_SERVER"),
         {"#unserializable": "server2"},
     ],
-    "absent": [None, {"tag": "Nothing", "value": []}, {"tag": "None", "value": None}, "NoTerm", ""],
+    "absent": [None, {"tag": "Nothing", "value": []}, {"tag": "None", "value": None}],
     "present": [
         *(2, {"tag": "Some", "value": [2]}, {"tag": "Some", "value": 2}),
         {"tag": "Just", "value": 2},
