@@ -67,7 +67,7 @@ class ProgramSession:
         if answer.get("refuse") is not None:
             raise StepRefused(quoted(answer["refuse"]))
         self._expected = after
-        return JsonResult(answer.get("result"), self._values)
+        return JsonResult(answer.get("result"), self._values, label.action)
 
     def project(self) -> Named:
         """See `Session`."""

@@ -14,6 +14,7 @@ from quorate.language.observable.reported.protocol import WrongReport
 from quorate.language.spellings import table
 from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.spellings.matching import Matcher, form_of
+from quorate.language.spellings.places import NOWHERE, Place
 from quorate.language.values.core import FrozenMap, Node, Value
 from quorate.language.values.enums import name_of
 from quorate.language.values.reported import Unknown, has_unknown
@@ -38,8 +39,8 @@ class _ResultMatcher(Matcher):
         """See `Matcher`."""
         form = form_of(record)
         is_named = self._is_variant.get(form.name) and not (is_row(record) and type(item) is list)
-        readings = form.untyped_readings(item)
-        return form.named(item)[:1] if readings and is_named else readings
+        readings = super().fields_in(item, record)
+        return [x for x in form.named(item)[:1] if x in readings] if is_named else readings
 
     def is_member(self, item: Any, member: Enum) -> bool:
         """A name in lower case comes before another member's value."""
@@ -51,7 +52,7 @@ class _ResultMatcher(Matcher):
         return super().is_member(item, member)
 
     def is_node(self, item: Any, node: Node) -> bool:
-        """A result has no declared type that could tell a node's number from an integer."""
+        """A result is not read by its type, so a node's number may be an integer."""
         is_numbered = table.node_number(item) == node.index + 1
         if is_numbered:
             self.ambiguities.note(item, f"as {node}, but may be a number")
@@ -78,7 +79,11 @@ class JsonValues:
         self._types: ReportedClass | None = None
         self._is_variant: Mapping[str, bool] = {}
         self._mixed: set[str] = set()
+        self._places: dict[str, Place] = {}
         if machine is not None:
+            spec_place = Place.within(machine.program)
+            for name, rule in machine.rules.actions.items():
+                self._places[name] = spec_place.of(rule.declared_result(machine.program))
             hosts = {node.name: (node,) for node in machine.program.hints.nodes}
             self._types = ReportedClass(machine, ReportStyle(hosts=hosts))
             self._is_variant = self._types.declared_records()
@@ -109,9 +114,9 @@ class JsonValues:
         _pass_on(types.ambiguities(variable), variable)
         return value
 
-    def stands_for(self, item: Any, value: Value) -> bool:
-        """True if some JSON is a way to write a value. This needs no declared type."""
-        is_same = self._results.stands_for(item, value)
+    def stands_for(self, item: Any, value: Value, action: str = "") -> bool:
+        """True if some JSON is a way to write a value, which may be the result of an action."""
+        is_same = self._results.stands_for(item, value, self._places.get(action, NOWHERE))
         _pass_on(self._results.ambiguities, "")
         return is_same
 
@@ -150,13 +155,14 @@ def _with_hidden_parts(item: Any) -> Any:
 class JsonResult(ExternalResult):
     """The result of a step, as the program has written it."""
 
-    def __init__(self, item: Any, values: JsonValues) -> None:
+    def __init__(self, item: Any, values: JsonValues, action: str = "") -> None:
         self._item = item
+        self._action = action
         self._values = values
 
     def stands_for(self, value: Value) -> bool:
         """See `ExternalResult`."""
-        return _is_hidden(self._item) or self._values.stands_for(self._item, value)
+        return _is_hidden(self._item) or self._values.stands_for(self._item, value, self._action)
 
     def __repr__(self) -> str:
         return quoted(encode(self._item))

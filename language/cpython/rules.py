@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import dis
 import inspect
@@ -50,6 +51,15 @@ class ActionRule:
         """True if it returns nothing, by its body or by its annotation."""
         declared = annotations_of(inspect.unwrap(self.function)).get("return", Any)
         return only_asserts(self.function) or declared in (None, "None")
+
+    def declared_result(self, program: SpecProgram) -> DeclaredType:
+        """Its return type, which may be missing or wrong: the language does not read it."""
+        written = inspect.unwrap(self.function)
+        with contextlib.suppress(Exception):
+            hint = annotations_of(written)["return"]
+            hint = evaluated(hint, written.__globals__, vars(self.owner))
+            return program.hints.read(hint, self.owner)
+        return ANYTHING
 
 
 class SpecRules:

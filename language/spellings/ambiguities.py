@@ -129,6 +129,10 @@ class Ambiguities:
             text = f"{brief(repr(item))} was read {reading}"
             self.notes.setdefault(text, f"{where}: {text}" if where else text)
 
+    def has_noted(self, item: Any) -> bool:
+        """True if a note names an item."""
+        return any(text.startswith(f"{brief(repr(item))} was read ") for text in self.notes)
+
     def first(self, item: Any, values: Sequence[Value], where: str = "") -> Value:
         """The first of some readings. It is noted unless it is the most like the item."""
         taken = values[0]
@@ -137,14 +141,14 @@ class Ambiguities:
                 continue
             are_siblings = isinstance(taken, Enum) and type(rival) is type(taken)
             if are_siblings or likeness(item, rival) <= likeness(item, taken):
-                self.note(item, f"as {_shown(taken)}, but may be {_shown(rival)}", where)
+                self.note(item, f"as {shown(taken)}, but may be {shown(rival)}", where)
                 break
         return taken
 
     def note_keys(self, name: str, keys: Sequence[Value], where: str = "") -> None:
         """Note different readings of a key. None is plainer, as an object has only strings."""
         if rivals := [key for key in keys if key != keys[0]]:
-            self.note(name, f"as {_shown(keys[0])}, but may be {_shown(rivals[0])}", where)
+            self.note(name, f"as {shown(keys[0])}, but may be {shown(rivals[0])}", where)
 
     def put(self, entries: dict[Value, Value], key: Value, value: Value, where: str = "") -> None:
         """Add an entry to a map. Of two values for one key, the last counts."""
@@ -292,7 +296,8 @@ class Ambiguities:
             raise
 
 
-def _shown(value: Value) -> str:
+def shown(value: Value) -> str:
+    """A reading, as a note names it."""
     if isinstance(value, Enum):
         return f"{type(value).__name__}.{name_of(value)}"
     return f"the string {value!r}" if isinstance(value, str) else brief(repr(value))

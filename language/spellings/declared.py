@@ -46,7 +46,6 @@ class DeclaredReader(Matcher):
         super().__init__(Ambiguities(Unfit, self.aliases))
         self._known: dict[DeclaredType, Any] = {}
         self._leniency = _Leniency.NONE
-        self._where = ""
         self._is_argument = False
 
     def is_member(self, item: Any, member: Enum) -> bool:

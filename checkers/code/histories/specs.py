@@ -24,15 +24,15 @@ from quorate.language.cpython.rules import ActionRule
 from quorate.language.cpython.snapshots import Snapshot
 from quorate.language.cpython.views import plain_result
 from quorate.language.cpython_fallback import machine_of
-from quorate.language.declare.members import evaluated
 from quorate.language.machine import MachineStep
 from quorate.language.spec import Spec
 from quorate.language.spellings import table
 from quorate.language.spellings.ambiguities import are_same
 from quorate.language.spellings.declared import DeclaredReader, Unfit, is_of_nodes
+from quorate.language.spellings.places import Place
 from quorate.language.values.core import Node
 from quorate.language.values.labels import Trap
-from quorate.support.annotations import annotations_of, signature_of
+from quorate.support.annotations import signature_of
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission
 
@@ -80,15 +80,10 @@ class SpecModel(SequentialModel):
         self._known: dict[Hashable, list[Outcome]] = {}
         self._returned: Any = None
         self._telling = {name: self._with_result(one) for name, one in self._rules.items()}
-        self._returns = {name: self._declared_result(one) for name, one in self._rules.items()}
-
-    def _declared_result(self, rule: ActionRule) -> DeclaredType:
-        written = inspect.unwrap(rule.function)
-        with suppress(Exception):  # It may be missing or wrong: the language does not read it.
-            hint = annotations_of(written)["return"]
-            hint = evaluated(hint, written.__globals__, vars(rule.owner))
-            return self._machine.program.hints.read(hint, rule.owner)
-        return ANYTHING
+        program = self._machine.program
+        self._returns = {name: rule.declared_result(program) for name, rule in self._rules.items()}
+        spec_place = Place.within(program)
+        self._places = {name: spec_place.of(kind) for name, kind in self._returns.items()}
 
     def _with_result(self, rule: ActionRule) -> ActionRule:
         def function(*arguments: Any) -> None:
@@ -321,11 +316,15 @@ class SpecModel(SequentialModel):
         if result is True and one.result == one.value and one.value not in (None, TRUE, FALSE):
             kind = self._returns[self._action(one)]
             return kind is ANYTHING or not kind.has(_python(one.result))
-        if result is NOTHING or self._values.stands_for(self._item(one.result), result):
+        if result is NOTHING:
+            return True
+        name = self._action(one)
+        where = f"the answer of {name}"
+        if self._values.stands_for(self._item(one.result), result, self._places[name], where):
             return True
         if not self._typed_answers:
             return False
-        return are_same(self._typed_answers.get((self._action(one), one.result), NOTHING), result)
+        return are_same(self._typed_answers.get((name, one.result), NOTHING), result)
 
     def answer(self, ours: Any) -> Any:
         """A result as a value of the history."""

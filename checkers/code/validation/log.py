@@ -19,7 +19,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from quorate.harness.log_map import Line, LogMap, Numbered
@@ -35,8 +35,11 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
+from quorate.language.outline import class_machine_of
 from quorate.language.retries import with_capacity
 from quorate.language.spellings import table
+from quorate.language.spellings.ambiguities import Ambiguities
+from quorate.language.spellings.places import NOWHERE, Place
 from quorate.language.values.core import Value
 from quorate.language.values.frozen_dicts import FrozenDict
 from quorate.support.errors import UsageError
@@ -56,7 +59,7 @@ from .patterns import (
     counted_from_zero,
     hides_adds,
 )
-from .untyped import JsonPattern, OwnEntry, has_adds
+from .untyped import JsonPattern, OwnEntry, PatternMatcher, has_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """Steps of the network, which no node could log."""
@@ -144,8 +147,8 @@ class LogEvent:
     time: tuple[float, float] | None = None
     unmodelled: str = ""
     run: str = ""
-    ambiguous: tuple[str, ...] = ()
-    """The guesses about spellings that occur in this line for the first time."""
+    ambiguities: Ambiguities | None = field(default=None, compare=False, repr=False)
+    """The guesses about the spellings of the whole log. Matching a `JsonPattern` adds to them."""
 
     def admits(self, state: tuple[Value, ...]) -> bool:
         """True if a state matches the values logged after the event."""
@@ -295,8 +298,6 @@ class _EventReader:
             raise fail(f"{where}, event", "the name of an event", name)
         if not isinstance(node, str):
             raise fail(f"{where}, node", "the name of a node", node)
-        notes = self._values.ambiguities.notes
-        known = len(notes)
         actions = self._named(self._map.events.get(name, name), where)
         candidates = tuple(self._candidate(one, item, where) for one in actions)
         unseen = self._named(self._map.before.get(name, ()), where)
@@ -306,9 +307,9 @@ class _EventReader:
         time = _time(item, where)
         unmodelled = str(item.get("unmodelled") or "")
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
-        ambiguous = tuple(notes.values())[known:] if notes else ()
+        guesses = self._values.ambiguities
         yield LogEvent(
-            place[1], name, node, candidates, before, told, clock, time, unmodelled, run, ambiguous
+            place[1], name, node, candidates, before, told, clock, time, unmodelled, run, guesses
         )
 
     def _numbered(self, number: int, where: str) -> str:
@@ -410,24 +411,50 @@ class _UntypedEventReader(_EventReader):
     def _domains(self) -> NodeDomains:
         return NodeDomains(self._instance)
 
+    @cached_property
+    def _matcher(self) -> PatternMatcher:
+        return PatternMatcher(self._values.ambiguities)
+
+    @cached_property
+    def _places(self) -> dict[str | tuple[str, str | None], Place]:
+        """The places of variables, of each parameter of an action, and of any one of them."""
+        if not self._instance.universe.of_python:
+            return {}
+        machine = class_machine_of(self._instance.ir)
+        spec = Place.within(machine.program)
+        places: dict[str | tuple[str, str | None], Place] = {
+            name: spec.of(variable.declared) for name, variable in machine.program.variables.items()
+        }
+        for action, rule in machine.rules.actions.items():
+            places |= {(action, name): spec.of(kind) for name, kind in rule.parameters.items()}
+            places[action, None] = spec.of(*rule.parameters.values())
+        return places
+
+    def _pattern(self, item: object, name: str | tuple[str, str | None], where: str) -> JsonPattern:
+        return JsonPattern(item, self._matcher, self._places.get(name, NOWHERE), where)
+
     def _candidate(self, action: Action, item: Line, where: str) -> CandidateAction:
         given = _object(item, "parameters", where)
         _require_parameters(action, given, where)
         if "message" in item and not action.parameters:
             raise TraceError(f"{where}, message: {action.name} has no message")
-        names = (parameter.name for parameter in action.parameters)
+        told = {
+            name: self._pattern(part, (action.name, name), f"{where}, {name}")
+            for name, part in given.items()
+        }
+        message = self._pattern(item.get("message"), (action.name, None), f"{where}, message")
         return CandidateAction(
             action,
-            tuple(JsonPattern(given[name]) if name in given else None for name in names),
+            tuple(told.get(parameter.name) for parameter in action.parameters),
             actor=self._domains.actor(item["node"], where) if item.get("node") else None,
-            message=JsonPattern(item["message"]) if "message" in item else None,
+            message=message if "message" in item else None,
         )
 
     def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:
         if node and self._domains.has_entry(name, node):
             item = OwnEntry({node: item})
         position, _ = self._variables[name]
-        yield LoggedValue(name, position, (), JsonPattern(item))
+        yield LoggedValue(name, position, (), self._pattern(item, name, f"{where}, {name}"))
 
 
 def _require_parameters(action: Action, given: Iterable[str], where: str) -> None:

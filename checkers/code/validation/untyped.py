@@ -1,23 +1,23 @@
-"""Patterns for a spec without types. The value that a pattern meets says how to read its JSON."""
+"""Patterns for an uncompiled spec. The value that a pattern meets says how to read its JSON."""
 
 from __future__ import annotations
 
 import json
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from enum import Enum
+from functools import partial
 
 from quorate.language.spellings import table
 from quorate.language.spellings.ambiguities import Ambiguities
-from quorate.language.spellings.matching import Matcher
+from quorate.language.spellings.matching import Matcher, form_of
+from quorate.language.spellings.places import NOWHERE, Place
 from quorate.language.spellings.table import tagged
 from quorate.language.values.core import FrozenBag, Node, Value
-from quorate.language.values.enums import name_of
 from quorate.language.values.frozen_dicts import FrozenDict, OrderedItems
 from quorate.language.values.tla import TlaSequence, TlaValue, tla_function
-from quorate.traces.formatting import is_record, record_fields, record_name
+from quorate.traces.formatting import is_record, record_fields
 from quorate.traces.itf.values import Json
 from quorate.traces.plain_values import (
     as_mapping,
@@ -29,7 +29,111 @@ from quorate.traces.plain_values import (
 from quorate.traces.trace import TraceError
 
 _NO_NAME = re.compile(r"any_of|includes|adds|length|last|true|false|#\w+|-?\d+")
-_SCALARS = Matcher(Ambiguities(TraceError))
+
+
+class OwnEntry(dict[str, Json]):
+    """The entry of an event's node. It says nothing of other keys, in a dict neither."""
+
+
+class PatternMatcher(Matcher):
+    """Also knows the forms that give a value in part, and the values of TLA+."""
+
+    def _as_pattern(self, item: Json, value: Value, place: Place) -> bool | None:
+        if (options := _listed(item, "any_of")) is not None:
+            return any(self._matches(option, value, place) for option in options)
+        is_typed_record = is_record(value) and not isinstance(value, TlaValue)
+        if not is_typed_record and (some := _some_elements(item, value)) is not None:
+            return self._includes(value, some, place.of_part(value))
+        is_listed_bag = isinstance(value, FrozenBag) and table.row(item) is not None
+        if is_listed_bag and not self._has_parts(item, value, NOWHERE):
+            self._rivals.append((item, value, "a list of the elements"))
+            return self._is_map(item, value, place)  # TLC lists the numbers of copies.
+        return None
+
+    def _tried(self, contents: Sequence[Json], value: Value) -> Sequence[Json]:
+        return () if isinstance(value, TlaValue) else contents
+
+    def _is_scalar(self, item: Json, value: Value) -> bool:
+        if isinstance(value, TlaValue) and isinstance(value, str | Node):
+            return stands_for(item, value)
+        is_written_float = isinstance(value, float) and item in (value, str(float(value)))
+        return is_written_float or super()._is_scalar(item, value)
+
+    def _is_record(self, item: Json, record: Value, place: Place) -> bool:
+        if tagged(item, "#map") is not item or not isinstance(item, dict | list):
+            return self._is_map(item, record, place)
+        return super()._is_record(item, record, place)
+
+    def fields_in(self, item: Json, record: Value) -> list[table.Fields]:
+        """The readings of an item as a record, which may lack fields."""
+        return form_of(record).untyped_readings(item)
+
+    def _is_set(self, whole: Json, values: frozenset[Value], inner: Place) -> bool:
+        items = elements_of(whole)
+        fits = partial(self._matches, place=inner)
+        return items is not None and cover_each_other(items, values, fits)
+
+    def _is_bag(self, items: Collection[Json], bag: Mapping[Value, int], inner: Place) -> bool:
+        return len(items) == sum(bag.values()) and self._includes(bag, items, inner)
+
+    def _includes(self, collection: Value, items: Collection[Json], inner: Place) -> bool:
+        fits = partial(self._matches, place=inner)
+        if isinstance(collection, frozenset):
+            elements = frozenset(collection)  # A set of TLA+ sorts itself for each loop.
+            return all(any(fits(item, element) for element in elements) for item in items)
+        counts = as_mapping(collection)
+        if not all(type(count) is int for count in counts.values()):
+            return False
+        copies = Counter(counts).elements()
+        fitting = [copy for copy in copies if any(fits(item, copy) for item in items)]
+        return cover_each_other(fitting, items, lambda copy, item: fits(item, copy))
+
+    def _is_sequence(self, item: Json, values: Sequence[Value], place: Place) -> bool:
+        if isinstance(item, dict) and item and item.keys() <= {"length", "last"}:
+            return self._ends_so(item, values, place)
+        if table.row(item) is not None:
+            return super()._is_sequence(item, values, place)
+        if isinstance(values, TlaValue) or not values:
+            return self._is_map(item, values, place)
+        return bool(item == {})  # It gives neither the length nor the last element.
+
+    def _ends_so(self, item: Json, values: Sequence[Value], place: Place) -> bool:
+        if not self._matches(item.get("length", len(values)), len(values), NOWHERE):
+            return False
+        if "last" not in item:
+            return True
+        last = place.of_part(values, len(values) - 1)
+        return bool(values) and self._matches(item["last"], values[-1], last)
+
+    def _is_map(self, item: Json, value: Value, place: Place) -> bool:
+        if is_record(value) and table.row(item) is not None:
+            return False
+        pairs = table.ordered_entries(item) if isinstance(value, OrderedItems) else None
+        if pairs is not None:
+            is_entry = partial(self._is_entry, value, place)
+            listed = (([key], part) for key, part in pairs)
+            return len(pairs) == len(value) and all(map(is_entry, listed, value.items()))
+        if (pairs := entries_of(item, value)) is None:
+            return False
+        parts = _parts_of(value)
+        found = set()
+        for key, part in pairs:
+            named = self.keys_named(parts, key, place.of_keys(value))
+            fitting = [x for x in named if self._matches(part, parts[x], place.of_part(value, x))]
+            if not fitting:
+                return False
+            found.add(fitting[0])
+        return len(found) == len(parts) or not _is_whole(item, value)
+
+    def keys_named(
+        self, keys: Iterable[Value], name: Json, place: Place = NOWHERE
+    ) -> Iterator[Value]:
+        """The keys for which a name in the log stands. JSON writes numbers there as strings."""
+        readings = [name, *(reading for reading in table.keys(name)[1:] if reading is not None)]
+        return (key for key in keys if self._is_key(readings, key, place))
+
+
+_UNHEARD = PatternMatcher(Ambiguities(TraceError))  # Nobody reads its notes.
 
 
 @dataclass(frozen=True, eq=False)
@@ -37,79 +141,26 @@ class JsonPattern:
     """A value as the log has it, in one of the forms of `patterns.py`."""
 
     item: Json
+    matcher: PatternMatcher = _UNHEARD
+    place: Place = NOWHERE
+    where: str = ""
 
     def admits(self, value: Value) -> bool:
         """True if the value matches the pattern."""
-        return matches(self.item, value)
+        return self.matcher.stands_for(self.item, value, self.place, self.where)
 
     def __str__(self) -> str:
         return json.dumps(self.item, default=repr)
 
 
-class OwnEntry(dict[str, Json]):
-    """The entry of an event's node. It says nothing of other keys, in a dict neither."""
-
-
 def matches(item: Json, value: Value) -> bool:
     """True if some JSON describes a value, in full or in part."""
-    if type(item) is int and type(value) is int:
-        return item == value
-    if type(item) is str and isinstance(value, Node) and item == value.name:
-        return True
-    if (options := _listed(item, "any_of")) is not None:
-        return any(matches(option, value) for option in options)
-    may_be_option = table.is_variant(item) and value is not None and not isinstance(value, TlaValue)
-    if may_be_option and any(x is not item and matches(x, value) for x in table.contents(item)):
-        return True
-    if isinstance(value, TlaValue) and isinstance(value, str | Node):
-        return stands_for(item, value)
-    if isinstance(value, Enum):
-        return _is_member(item, value)
-    if value is None or isinstance(value, int | float | str | Node):
-        return _SCALARS.stands_for(item, value) or _is_written_float(item, value)
-    if is_record(value) and not isinstance(value, TlaValue):
-        return _has_fields(item, value)
-    if (some := _some_elements(item, value)) is not None:
-        return _includes(value, some)
-    if isinstance(value, frozenset):
-        elements = elements_of(item)
-        return elements is not None and cover_each_other(elements, value, matches)
-    if isinstance(value, FrozenBag) and (copies := elements_of(item)) is not None:
-        return len(copies) == sum(value.values()) and _includes(value, copies)
-    if isinstance(value, tuple) and not is_record(value):
-        if isinstance(item, dict) and item and item.keys() <= {"length", "last"}:
-            return _ends_so(item, value)
-        if (parts := table.row(item)) is not None:
-            return len(parts) == len(value) and all(map(matches, parts, value))
-        if not isinstance(value, TlaValue):
-            return bool(item == {})  # It gives neither the length nor the last element.
-    return _has_entries(item, value)
+    return _UNHEARD.stands_for(item, value)
 
 
 def _listed(item: Json, key: str) -> list[Json] | None:
     inner = tagged(item, key)
     return inner if inner is not item and isinstance(inner, list) else None
-
-
-def _is_member(item: Json, member: Enum) -> bool:
-    """An exact name comes before a value. A name in another case has to have one reading."""
-    if item == name_of(member):
-        return True
-    readings = table.members_in(type(member)).readings(item)
-    is_value = type(item) is not bool and item == member.value
-    return member in readings if is_value else item is not None and readings == [member]
-
-
-def _is_written_float(item: Json, value: Value) -> bool:
-    return isinstance(value, float) and item in (value, str(float(value)))
-
-
-def _has_fields(item: Json, record: Value) -> bool:
-    fields = dict(record_fields(record))
-    if tagged(item, "#map") is not item or not isinstance(item, dict | list):
-        return _has_entries(item, record)
-    readings = table.record_form(record_name(record), tuple(fields)).untyped_readings(item)
-    return any(all(matches(x, fields[name]) for name, x in given.items()) for given in readings)
 
 
 def _some_elements(item: Json, value: Value) -> list[Json] | None:
@@ -119,42 +170,6 @@ def _some_elements(item: Json, value: Value) -> list[Json] | None:
         if (some := _listed(item, key)) is not None and (is_bag or isinstance(value, frozenset)):
             return some
     return None
-
-
-def _includes(collection: Value, items: list[Json]) -> bool:
-    if isinstance(collection, frozenset):
-        elements = frozenset(collection)  # A set of TLA+ sorts itself for each loop.
-        return all(any(matches(item, element) for element in elements) for item in items)
-    counts = as_mapping(collection)
-    if not all(type(count) is int for count in counts.values()):
-        return False
-    copies = Counter(counts).elements()
-    fitting = [copy for copy in copies if any(matches(item, copy) for item in items)]
-    return cover_each_other(fitting, items, lambda copy, item: matches(item, copy))
-
-
-def _ends_so(item: Json, sequence: tuple[Value, ...]) -> bool:
-    if not matches(item.get("length", len(sequence)), len(sequence)):
-        return False
-    return "last" not in item or (bool(sequence) and matches(item["last"], sequence[-1]))
-
-
-def _has_entries(item: Json, value: Value) -> bool:
-    if is_record(value) and table.row(item) is not None:
-        return False
-    pairs = table.ordered_entries(item) if isinstance(value, OrderedItems) else None
-    if pairs is not None:
-        return matches(list(pairs), tuple(value.items()))
-    if (pairs := entries_of(item, value)) is None:
-        return False
-    parts = _parts_of(value)
-    found = set()
-    for key, part in pairs:
-        fitting = [own for own in keys_named(parts, key) if matches(part, parts[own])]
-        if not fitting:
-            return False
-        found.add(fitting[0])
-    return len(found) == len(parts) or not _is_whole(item, value)
 
 
 def _is_whole(item: Json, value: Value) -> bool:
@@ -173,13 +188,8 @@ def _parts_of(value: Value) -> Mapping[Value, Value]:
 
 
 def keys_named(keys: Iterable[Value], name: Json) -> Iterator[Value]:
-    """The keys for which a name in the log stands. JSON writes numbers there as strings."""
-    others = [reading for reading in table.keys(name)[1:] if reading is not None]
-    for key in keys:
-        if matches(name, key) or (
-            not isinstance(key, str) and any(matches(x, key) for x in others)
-        ):
-            yield key
+    """The keys for which a name in the log stands."""
+    return _UNHEARD.keys_named(keys, name)
 
 
 def strings_in(item: Json) -> Iterator[str]:

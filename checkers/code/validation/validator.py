@@ -126,7 +126,8 @@ def validate(
         unverified.update(found.unverified)
         if found.verdict is not Verdict.VALID:
             break
-    ambiguous = tuple(note for event in events for note in event.ambiguous)
+    logs = dict.fromkeys(event.ambiguities for event in events)
+    ambiguous = tuple(note for log in logs if log for note in log.notes.values())
     found = replace(found, unverified=tuple(sorted(unverified)), ambiguous=ambiguous)
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
