@@ -33,11 +33,9 @@ _SEPARATOR = re.compile(r"(?<=[0-9])[-_ ](?=[0-9])|(?<![^\W_])-(?=[0-9])|([-_ ])
 _LONGEST_NAME = 1000
 _MOST_NUMBERS_IN_KEY = 1000
 _LISTS = list, tuple, deque
-_NOTHING = {
-    *("no", "not", "none", "noone", "nobody", "nothing", "noval", "novalue", "nil", "null"),
-    *("undefined", "bottom", "default"),
-}
-"""The first words of names that mean "no value": `None`, `NoVal`, `NO_LEADER`, `NotAnRM`."""
+_NONE_NAMES = {"none", "noone", "nobody", "nothing", "noval", "novalue", "nil", "null", "undefined"}
+_NOTHING = {*_NONE_NAMES, "no", "not", "bottom", "default"}
+"""The first words of names that may mean "no value": `None`, `NoVal`, `NO_LEADER`, `NotAnRM`."""
 
 NONE_TAGS = ("None", "Nothing")
 """The tags of the empty option in Quint and Quorate."""
@@ -91,6 +89,15 @@ def model_value(item: Any, *, has_sorts: bool = False) -> str | None:
     if has_sorts or not text.isupper():
         text = _OF_SORT.sub("", text)
     return text.removeprefix("ModelValue_")
+
+
+def doubtful_sort(item: Any) -> tuple[str, str] | None:
+    """The name and the sort in `OUT_OF_SYNC`, which may as well be a name of its own."""
+    text = tagged(item, "#unserializable")
+    if not isinstance(text, str) or len(text) > _LONGEST_NAME or not text.isupper():
+        return None
+    found = _OF_SORT.search(text)
+    return (text[: found.start()], found[0].removeprefix("_OF_")) if found else None
 
 
 def is_model_value(item: Any, name: str) -> bool:
@@ -290,6 +297,12 @@ def means_nothing(item: Any) -> bool:
         item = item["tag"]
     words = _WORDS.findall(model_value(item, has_sorts=True) or "")
     return item == "" or (bool(words) and words[0].lower() in _NOTHING and not words[-1].isdigit())
+
+
+def is_name_of_none(item: Any) -> bool:
+    """True for a name that says "no value" and nothing more, as `Nil` does and `NotFound` not."""
+    name = model_value(item["tag"] if is_variant(item) else item) or ""
+    return folded(name) in _NONE_NAMES or name == "defaultInitValue"  # as PlusCal has it
 
 
 def contents(item: Any) -> list[Any]:

@@ -9,7 +9,8 @@ from __future__ import annotations
 import contextlib
 import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from quorate.language.ir import types
@@ -113,10 +114,36 @@ class ForeignValueReader(TypedReader):
         if item == "" and isinstance(inner, types.NodeType):
             self.ambiguities.note(item, "as the name of a node, but may be None", where)
         elif table.means_nothing(item) and item != "" and not self._is_name(item, inner):
-            if isinstance(inner, types.EnumType):
-                self.ambiguities.first(item, [None, *self._members(inner).readings(item)], where)
+            self._note_none(item, inner, where)
             return None
         return super()._option(item, inner, where)
+
+    def _note_none(self, item: Json, inner: types.Type, where: str) -> None:
+        """TLA+ has no null, so a name that only says so is no guess, unless it may be data."""
+        members = self._members(inner).readings(item) if isinstance(inner, types.EnumType) else []
+        may_be_text = types.is_string(inner) and item not in table.NONE_TAGS
+        if may_be_text or not table.is_name_of_none(item):
+            self.ambiguities.note(item, "as None, but may be a value that the spec lacks", where)
+        else:
+            self.ambiguities.first(item, [None, *members], where)
+
+    def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
+        member = super()._member(item, kind, where)
+        self._note_sorts(item, self._members(kind).readings, kind.name, where)
+        return member
+
+    def _note_sorts(self, item: Json, read: Callable[[str], Any], sort: str, where: str) -> None:
+        """Note a name in capitals that has lost an end such as `_OF_SYNC`, unless that is its sort.
+
+        The name is the item itself, or is directly in it, as a tag is.
+        """
+        parts = table.row(item) or (item.values() if isinstance(item, dict) else [item])
+        for part in parts:
+            if (split := table.doubtful_sort(part)) and folded(split[1]) != folded(sort):
+                name = split[0]
+                if read(name) and read(name) == read(part):
+                    rival = "a name that the spec lacks"
+                    self.ambiguities.note(part, f"as {name}, but may be {rival}", where)
 
     def _is_name(self, item: Json, kind: types.Type) -> bool:
         """Return True if a null-like name denotes a real value, such as a vote `No` or a `NoOp`."""
@@ -137,10 +164,18 @@ class ForeignValueReader(TypedReader):
         return table.named_by(given, names, has_sorts=True) is not None
 
     def _record(self, item: Json, kind: types.RecordType, where: str) -> Value:
-        return super()._record(self._without_extras(item, [kind], where), kind, where)
+        record = super()._record(self._without_extras(item, [kind], where), kind, where)
+        self._note_record_sorts(item, [kind], where)
+        return record
 
     def _variant(self, item: Json, variants: Sequence[types.RecordType], where: str) -> Value:
-        return super()._variant(self._without_extras(item, variants, where), variants, where)
+        record = super()._variant(self._without_extras(item, variants, where), variants, where)
+        self._note_record_sorts(item, variants, where)
+        return record
+
+    def _note_record_sorts(self, item: Json, kinds: Sequence[types.RecordType], where: str) -> None:
+        read = partial(table.named_by, names=[kind.name for kind in kinds], has_sorts=True)
+        self._note_sorts(item, read, "", where)
 
     def _without_extras(self, item: Json, kinds: Sequence[types.RecordType], where: str) -> Json:
         """A variant may have more fields than the spec's record, as a state has more variables."""

@@ -424,9 +424,21 @@ class UnionDecoder(Decoder):
     def _decode(self, report: Any) -> Value:
         if not self._is_optional:
             return self._content(report)
-        if table.is_none(report) or (report == "" and type(self.variants[0]) in _NAMED):
+        if table.is_none(report):
+            return None
+        if report == "" and type(self.variants[0]) in _NAMED:
+            self._note_empty()
             return None
         return self.context.ambiguities.option(report, self._content, names=self._records)
+
+    def _note_empty(self) -> None:
+        """An empty string is surely None only in place of a name, and if it is no value itself."""
+        ambiguities = self.context.ambiguities
+        first = self.variants[0]
+        if rivals := [reading.value for reading in self._readings("")]:
+            ambiguities.first("", [None, *rivals])
+        elif isinstance(first, MemberDecoder) and not first.names:
+            ambiguities.note("", "as None, but may be a value that the spec lacks")
 
     def _content(self, report: Any) -> Value:
         if variant := self._named(report):

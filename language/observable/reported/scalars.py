@@ -201,7 +201,7 @@ class MemberDecoder(Decoder):
         super().__init__(context)
         self._members = [Text(member) if type(member) is str else member for member in members]
         self._table = table.Members(self._members)
-        self._names = [name_of(x) for x in self._members if isinstance(x, Enum | str)]
+        self.names = [name_of(x) for x in self._members if isinstance(x, Enum | str)]
         self._seen: set[Any] = set()
         self._extra: dict[str, Text] = {}
         self.expected = " or ".join(map(_written, self._members))
@@ -224,10 +224,10 @@ class MemberDecoder(Decoder):
             self._seen.add(member)
             return member
         name = name_of(report) if isinstance(report, Enum) else report
-        if not self._names or not isinstance(name, str) or not name:
+        if not self.names or not isinstance(name, str) or not name:
             raise self.wrong(report)
         if name not in self._extra:
-            for known in self._names:
+            for known in self.names:
                 if _is_misspelt(folded(name), folded(known)):
                     raise self.wrong(report, suggestion(name, [known.lower()], cutoff=0))
         return self._extra.setdefault(name, Text(name))
