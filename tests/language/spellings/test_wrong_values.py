@@ -224,7 +224,7 @@ class Asked(Spec):
     servers: Nodes = parameter(2)
 
     @request
-    def no_access(self):
+    def no_access(self) -> Access:
         return Access(0)
 
     @request
