@@ -35,7 +35,7 @@ _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
 _FIRST_BYTE = 2.0
 _NEXT_BYTE = 0.2
 _SECOND_LOOK = 1.0  # seconds that an overdue worker gets to renew its promise
-_monotonic = time.monotonic.__call__  # type: ignore[operator]
+_monotonic: Callable[[], float] = time.monotonic.__call__  # type: ignore[operator]
 """The scheduler replaces the references to the clock, but not this one within its method."""
 
 _own_watch: StallWatch | None = None
