@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import base64
 import functools
+import gzip
 import html
 import re
 import textwrap
@@ -32,6 +34,8 @@ PACKAGE = Path(__file__).parents[1]
 STYLES = ("page.css", "stepper.css", "print.css")
 STEPPER = ("trace.js", "lanes.js", "state.js", "stepper.js")
 SCRIPTS = (*STEPPER, "route.js")
+LARGE = 4_000_000
+"""The bytes above which a page is compressed."""
 
 BREAKABLE = ("always", "step", "refinement")
 """Kinds of property that a state or a step can violate by itself."""
@@ -63,7 +67,12 @@ _FAULTS = {
 
 
 def render(contents: ReportContents) -> str:
-    """The whole page."""
+    """The whole page. The models of a large one are compressed, so that it can be mailed."""
+    page = _render(contents, is_packed=False)
+    return page if len(page.encode()) <= LARGE else _render(contents, is_packed=True)
+
+
+def _render(contents: ReportContents, *, is_packed: bool) -> str:
     return template("page.html").render(
         contents=contents,
         changed=promise_sentences(contents.review, with_models=len(contents.protocols) > 1),
@@ -75,6 +84,7 @@ def render(contents: ReportContents) -> str:
         unneeded=unneeded_lines(job for protocol in contents.protocols for job in protocol.judged),
         style=inlined(STYLES),
         script=inlined(SCRIPTS),
+        unpacking=inlined(("unpack.js",)) if is_packed else "",
     )
 
 
@@ -92,6 +102,7 @@ def _environment() -> Environment:
         lstrip_blocks=True,
         undefined=StrictUndefined,
     )
+    environment.filters.update(packed=_packed)
     environment.globals.update(
         kinds=_KINDS,
         engines=_ENGINES,
@@ -163,6 +174,11 @@ def _body(definition: str) -> str:
     if ":\n" not in definition:
         return definition
     return textwrap.dedent(definition.partition(":\n")[2]).removeprefix("return ")
+
+
+def _packed(part: str) -> str:
+    """Compress a part of the page, as `unpack.js` reads it."""
+    return base64.encodebytes(gzip.compress(part.encode(), mtime=0)).decode()
 
 
 def _figure(number: int | None) -> str:

@@ -292,6 +292,38 @@ def test_the_page_works_without_scripts(browser: Any, address: str) -> None:
     context.close()
 
 
+@pytest.fixture(scope="module")
+def packed_address(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """The page with two protocols, as if it were large."""
+    folder = tmp_path_factory.mktemp("packed")
+    page = folder / "report.html"
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("quorate.reports.html.LARGE", 0)
+        page.write_text(render(contents(lock(folder), commit())), encoding="utf-8")
+    return page.as_uri()
+
+
+def test_a_compressed_page_shows_the_same(page: Any, address: str, packed_address: str) -> None:
+    texts = []
+    for own in (address, packed_address):
+        page.goto(f"{own}#commit/C07")
+        expect(page.locator(STATE)).to_have_text("0 Initial state")
+        page.keyboard.press("End")
+        assert shown(page) == "6 restart_node(participant1)"
+        texts.append(page.locator("#commit").text_content())
+    assert texts[0] == texts[1]
+
+
+def test_a_compressed_page_says_that_it_needs_scripts(browser: Any, packed_address: str) -> None:
+    context = browser.new_context(java_script_enabled=False)
+    tab = context.new_page()
+    tab.goto(packed_address)
+    text = tab.locator("main").inner_text()
+    assert "Nothing wrong was found" in text
+    assert "only a browser that runs scripts shows it" in text
+    context.close()
+
+
 def test_a_long_history_can_be_searched_and_its_text_stays_text(page: Any, tmp_path: Any) -> None:
     events = history(Random(0), "register", by_depth(5000, 100_000), 30)
     nasty = {"process": "<img src=x>", "f": "read", "value": "</script><b>"}
