@@ -28,9 +28,21 @@ def test_a_module_can_be_extended_without_a_setting(name, tmp_path):
         ("Apalache", r"FunAsSeq([at \in 0..9 |-> at], 2, 5) = MkSeq(2, LAMBDA at : at)"),
         ("WellFoundedInduction", "IsWellFoundedOn(OpToRel(<, 1..3), 1..3)"),
         ("WellFoundedInduction", "~IsWellFoundedOn(OpToRel(<=, 1..3), 1..3)"),
+        ("Quorum", "QuorumSystem({1, 2}) = {{{1, 2}}, {{1}, {1, 2}}, {{2}, {1, 2}}}"),
+        ("Quorum", "QuorumSystem({}) = {}"),
+        ("QuorumTheorems", "Cardinality(QuorumSystem(1..3)) = 11"),
         ("TLCExt", "AssertEq(TLCCache(1, {}), TLCNoOp(1))"),
     ],
 )
 def test_operators_that_no_rule_generates(name, formula, tmp_path):
     path = written(tmp_path, f"Integers, {name}", f"ASSUME {formula}")
     assert list(values_by_evaluator(path)) == ["TRUE"]
+
+
+def test_a_spec_may_mention_the_definitions_about_recursion_over_sequences(tmp_path):
+    uses = [f"Strict{part}DetermineDef({{1}}, +)" for part in ("Prefixes", "Suffixes")]
+    for end in ("Tail", "Front"):
+        uses.append(f"{end}InductiveDefHypothesis(<<>>, {{1}}, 0, +)")
+        uses.append(f"{end}InductiveDefConclusion(<<>>, {{1}}, 0, +)")
+    body = f"ForProofs == <<{', '.join(uses)}>>\nASSUME TRUE"
+    assert list(values_by_evaluator(written(tmp_path, "SequencesExtTheorems", body))) == ["TRUE"]
