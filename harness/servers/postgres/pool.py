@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from quorate.support.limits import Deadline
@@ -81,10 +81,11 @@ def borrowed(login: Login) -> Iterator[Backend]:
     give_back(backend)
 
 
-def close_idle() -> None:
-    """Close all that are kept. They would keep their database from being dropped or copied."""
-    while _idle:
-        _idle.pop().close()
+def close_idle(is_chosen: Callable[[Login], bool] = lambda _: True) -> None:
+    """Close those that are kept. They would keep their database from being dropped or copied."""
+    for backend in [backend for backend in _idle if is_chosen(backend.login)]:
+        _idle.remove(backend)
+        backend.close()
 
 
 def _is_usable(backend: Backend) -> bool:

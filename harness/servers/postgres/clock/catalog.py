@@ -43,9 +43,15 @@ FROM pg_policy JOIN pg_class c ON c.oid = polrelid
 """
 _CATALOGS = "attrdef", "proc", "rewrite", "trigger", "constraint", "policy"
 _VERSION = " UNION ALL ".join(f"SELECT xmin FROM pg_{name} WHERE oid > 16383" for name in _CATALOGS)
+_UNFORCE = """
+SELECT format('ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', oid::regclass) FROM pg_class
+WHERE relforcerowsecurity AND row_security_active(oid) AND pg_has_role(relowner, 'USAGE')
+"""
+# Rows that a policy still hides may have any date.
 _DATED_COLUMNS = """
-SELECT format($$SELECT %L, %L FROM %s WHERE %2$I <> date_trunc('second', %2$I)
-    OR %2$I BETWEEN current_date - 1 AND current_date + 2 LIMIT 1$$,
+SELECT format(CASE WHEN row_security_active(oid) THEN 'SELECT %L, %L' ELSE
+    $$SELECT %L, %L FROM %s WHERE %2$I <> date_trunc('second', %2$I)
+    OR %2$I BETWEEN current_date - 1 AND current_date + 2 LIMIT 1$$ END,
     relname, attname, oid::regclass)
 FROM pg_attribute JOIN pg_class ON oid = attrelid
 WHERE oid > 16383 AND relkind IN ('r', 'p') AND has_table_privilege(oid, 'SELECT')
@@ -85,5 +91,7 @@ def version(backend: Backend) -> str:
 
 def dated_columns(backend: Backend) -> list[tuple[str, str]]:
     """The tables and columns with a value from the clock: it is recent, or has a fraction."""
+    backend.query(";".join(["BEGIN", *(row[0] for row in backend.query(_UNFORCE))]))
     queries = ";".join(row[0] for row in backend.query(_DATED_COLUMNS))
-    return [(table.lower(), column.lower()) for table, column in backend.query(queries)]
+    found = backend.query(f"{queries}; ROLLBACK")
+    return [(table.lower(), column.lower()) for table, column in found]
