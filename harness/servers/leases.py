@@ -108,6 +108,22 @@ def expecting_writes() -> Iterator[None]:
         provider.accept_writes()
 
 
+class WriteWatch:
+    """Notices writes to the databases of the URLs, by code that nothing leads to a copy."""
+
+    def __init__(self) -> None:
+        self._providers = [*reset_in_place]
+        for provider in self._providers:
+            if provider.is_written():
+                provider.accept_writes()
+
+    def written(self) -> str | None:
+        """The function that has given the URL of a database which has changed since."""
+        with excused():
+            changed = (provider for provider in self._providers if provider.is_written())
+            return next((provider.function for provider in changed), None)
+
+
 @contextmanager
 def without_setup() -> Iterator[None]:
     """Make a request for a new database fail with UsageError."""

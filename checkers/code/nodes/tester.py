@@ -15,6 +15,7 @@ from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.run import NodeRun, Watch
 from quorate.harness.nodes.simulator import Environment, FaultMix, NodeSimulator
 from quorate.harness.nodes.timing import typical_timeout
+from quorate.harness.servers.leases import WriteWatch
 from quorate.harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
@@ -62,7 +63,9 @@ class NodeTester:
         self.flaws = flaws
         self.has_streams = False
         """True once the nodes have used a connection in some run."""
+        self._runs = 0
         try:
+            self._databases = WriteWatch()
             self.options = options.updated(system.options())
             semantics = observable(instance)
             self.layout = ClusterLayout(semantics, self.options)
@@ -76,8 +79,18 @@ class NodeTester:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, error_type: object, *_: object) -> None:
         self.system.close()
+        if error_type is None:
+            self._refuse_databases()
+
+    def _refuse_databases(self) -> None:
+        """A reset would not do: a node goes on after the point of its crash, and would write."""
+        if function := self._databases.written():
+            raise UsageError(
+                f"a node writes to the database of `{function}`, which free nodes cannot share; "
+                "attach the code with a step-by-step adapter, or use `quorate interleave`"
+            )
 
     @cached_property
     def world(self) -> Environment:
@@ -114,6 +127,9 @@ class NodeTester:
             run = NodeRun(cluster, setup, watch, longest_delay)
             yield run
             self.has_streams |= run.has_streams
+        self._runs += 1
+        if run.violated or self._runs.bit_count() == 1:  # Asking takes longer than most runs.
+            self._refuse_databases()
 
     def _see(self, recorded: RecordedEvent) -> str | None:
         if recorded.reaction.panic and RAISES not in self.monitor.muted:
