@@ -23,6 +23,7 @@ from quorate.support.passwords import hide
 from ..contract import Address, Unschedulable
 from ..postgres import tls
 from ..postgres.backend import Backend, Login, PasswordNeeded, ServerError
+from .properties import DatabaseProperties
 from .throwaway import postgres_server
 from .urls import ServerUrl, address_text
 
@@ -40,15 +41,7 @@ _SESSION = {
     "default_transaction_isolation": "read committed",
     "synchronous_commit": "off",
 }
-_OWNED = "SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = current_user"
-# A copy does not get its template's settings. FROM CURRENT spares us the quoting of lists.
-_COPY_SETTINGS = """
-SELECT format('SELECT set_config(%L, %L, true); ALTER %s DATABASE {copy} SET %1$I FROM CURRENT',
-              split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1),
-              CASE WHEN setrole <> 0 THEN format('ROLE %s IN', setrole::regrole) END)
-FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-WHERE datname = '{template}'
-"""
+_DATABASES = "SELECT datname, pg_get_userbyid(datdba) = current_user FROM pg_database"
 
 
 class Cluster:
@@ -60,7 +53,7 @@ class Cluster:
         self._url = parts = ServerUrl.of(url, ("postgresql", "postgres"), example)
         self._host = parts.host or os.environ.get("PGHOST") or "localhost"
         self._port = parts.port or int(os.environ.get("PGPORT") or 5432)
-        self._user = parts.user or os.environ.get("PGUSER") or getpass.getuser()
+        self.user = parts.user or os.environ.get("PGUSER") or getpass.getuser()
         self._password = parts.password or os.environ.get("PGPASSWORD")
         self.database = parts.options.pop("dbname", parts.path[1:]) or "postgres"
         """The one that the URL names. We only log in there."""
@@ -75,7 +68,7 @@ class Cluster:
         """The URL of a database, which needs nothing from the environment."""
         driver = driver or self._url.scheme.partition("+")[2]
         scheme = f"postgresql+{driver}" if driver else "postgresql"
-        login = ":".join(quote(part, safe="") for part in (self._user, self._password) if part)
+        login = ":".join(quote(part, safe="") for part in (self.user, self._password) if part)
         place = address_text(self.address)
         options = self._url.options
         if isinstance(self.address, str):
@@ -88,7 +81,11 @@ class Cluster:
         """A new connection of ours."""
         options = (*(_SESSION | settings).items(), ("application_name", self.claim))
         database = database or self.database
-        return Backend(Login(self.address, self._user, database, self._password, options))
+        return Backend(Login(self.address, self.user, database, self._password, options))
+
+    def connect_as_program(self, database: str) -> Backend:
+        """A new connection with the `options` of the URL, which may set a role or a search path."""
+        return self.connect(database, options=self._url.options.get("options", ""))
 
     def problem(self, error: Exception) -> str:
         """The words for one of the `FAILURES`."""
@@ -97,13 +94,15 @@ class Cluster:
             reason = "a password is needed, in the URL or in PGPASSWORD"
         return f"PostgreSQL at {address_text(self.address)}: {reason}"
 
-    def create(self, name: str, template: str) -> None:
+    def create(
+        self, name: str, template: str, properties: DatabaseProperties | None = None
+    ) -> None:
         """Create one of our databases, in place of any that has the name."""
         with closing(self.connect()) as admin:
             self.drop(admin, name)
             admin.query(f"CREATE DATABASE {name} TEMPLATE {template}")
-            for (setting,) in admin.query(_COPY_SETTINGS.format(copy=name, template=template)):
-                admin.query(setting)
+            if properties is not None:
+                properties.give_to(admin, name)
 
     def drop(self, admin: Backend, name: str) -> None:
         """Drop one of our databases, if it exists."""
@@ -113,6 +112,8 @@ class Cluster:
         for (transaction,) in admin.query(prepared):
             with closing(self.connect(name)) as inside:
                 inside.query(f"ROLLBACK PREPARED {transaction}")
+        if admin.query(f"SELECT FROM pg_database WHERE datname = '{name}' AND datistemplate"):
+            admin.query(f"ALTER DATABASE {name} IS_TEMPLATE false")
         admin.query(f"DROP DATABASE IF EXISTS {name}")
 
 
@@ -142,7 +143,10 @@ def _claim_of(database: str) -> str | None:
 def claimed_throwaway() -> Iterator[tuple[str, str]]:
     """The URL of a new server, and a claim there. Raises UsageError."""
     with postgres_server() as url:
-        yield url, _new_claim()
+        cluster = Cluster(url)
+        cluster.claim = _new_claim()
+        with closing(cluster.connect()):  # Its URL may come back to us as that of a named server.
+            yield url, cluster.claim
 
 
 @contextmanager
@@ -179,12 +183,13 @@ def _require_usable(admin: Backend) -> None:
 
 def _drop_leftovers(cluster: Cluster, admin: Backend) -> None:
     """Drop the databases of claims that nobody holds or uses, as after a machine has died."""
-    owned = admin.query(_OWNED)  # This comes first: a claim is held before it has a database.
-    spared: set[str | None] = {None}
+    databases = admin.query(_DATABASES)  # This comes first: a claim is held before it has any.
+    # A schema may give its database away, but the template stays ours.
+    left = {_claim_of(name) for name, is_ours in databases if is_ours == "t"} - {None}
     for holder, database in admin.query("SELECT application_name, datname FROM pg_stat_activity"):
-        spared |= {holder, _claim_of(database)}
-    for (name,) in owned:
-        if _claim_of(name) not in spared:
+        left -= {holder, _claim_of(database)}
+    for name, _ in databases:
+        if _claim_of(name) in left:
             with suppress(ServerError):  # Another command may be doing the same.
                 cluster.drop(admin, name)
 
@@ -194,7 +199,7 @@ def _drop_claimed(cluster: Cluster) -> None:
     problem = ""
     with suppress(OSError), closing(cluster.connect()) as admin:
         disconnect(admin, f"application_name = '{cluster.claim}'")  # One may be making a copy.
-        for (name,) in admin.query(_OWNED):
+        for name, _ in admin.query(_DATABASES):
             try:
                 if _claim_of(name) == cluster.claim:
                     cluster.drop(admin, name)

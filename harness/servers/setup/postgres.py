@@ -10,8 +10,9 @@ from __future__ import annotations
 import hashlib
 import os
 import pickle
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass
 
 from quorate.support.errors import UsageError
 from quorate.support.keeper import family, kept
@@ -19,12 +20,15 @@ from quorate.support.stalls import excused
 
 from ..contract import Unschedulable
 from ..leases import Database
+from ..postgres import pool
 from ..postgres.backend import Backend, ServerError
+from ..postgres.clock.schema import Schema as StoredSql
 from ..postgres.clock.schema import control_schema, own_schemas
 from ..postgres.server import PostgresServer
 from ..protocols import known_servers
 from ..turns import free_number, turn
 from .cluster import FAILURES, Cluster, claimed, claimed_throwaway, disconnect
+from .properties import DatabaseProperties
 from .resets import SETTINGS, Marks, NeedsCopy, ResetPlan
 from .schemas import Schema
 
@@ -39,11 +43,23 @@ _resetters: dict[str, tuple[Backend, set[str]]] = {}
 os.register_at_fork(after_in_child=_resetters.clear)
 
 
+@dataclass(frozen=True)
+class _TemplateFacts:
+    """All that the process which has made a template tells the others."""
+
+    plan: ResetPlan | None
+    """Without one, each run gets a new copy."""
+    marks: Marks | None
+    stored_sql: Callable[[], StoredSql]
+    properties: DatabaseProperties
+    is_superuser: bool
+
+
 class PostgresProvider:
     """See `Provider`. Those of a family that have the same key share their databases."""
 
     function = "postgres_url"
-    _plan: ResetPlan | None
+    _facts: _TemplateFacts
     _accepted_marks: Marks | None
 
     def __init__(self, server: str | None, key: str, driver: str | None) -> None:
@@ -68,14 +84,15 @@ class PostgresProvider:
             if not saved.exists():
                 with self._blaming_server():
                     cluster.create(self._name, "template0")
-                schema.apply(url, lambda: cluster.connect(self._name))
+                schema.apply(url, lambda: cluster.connect_as_program(self._name))
                 with self._blaming_server():
                     facts = self._freeze()
                 draft = saved.with_suffix(".new")
-                draft.write_bytes(facts)
+                draft.write_bytes(pickle.dumps(facts))
                 draft.rename(saved)
-        self._plan, self._accepted_marks, stored_sql = pickle.loads(saved.read_bytes())
-        own_schemas[self._name] = stored_sql()
+        self._facts = pickle.loads(saved.read_bytes())
+        self._accepted_marks = self._facts.marks
+        own_schemas[self._name] = self._facts.stored_sql()
         known_servers[cluster.address] = PostgresServer
 
     @contextmanager
@@ -85,8 +102,12 @@ class PostgresProvider:
         except FAILURES as error:
             raise UsageError(f"cannot set up {self._cluster.problem(error)}") from None
 
-    def _freeze(self) -> bytes:
-        """Make the template, and pickle its facts. Without a plan, each run gets a new copy."""
+    @property
+    def _plan(self) -> ResetPlan | None:
+        return self._facts.plan
+
+    def _freeze(self) -> _TemplateFacts:
+        """Make the template."""
         plan = None
         marks = None
         with closing(self._cluster.connect(self._name, **SETTINGS)) as backend:
@@ -100,8 +121,10 @@ class PostgresProvider:
                 plan = made
         with closing(self._cluster.connect()) as admin:
             disconnect(admin, f"datname = '{self._name}'")
+            properties = DatabaseProperties.of(admin, self._name)
+            is_superuser = admin.query("SHOW is_superuser") == [["on"]]
         self._cluster.create(self._template, self._name)
-        return pickle.dumps((plan, marks, stored_sql))
+        return _TemplateFacts(plan, marks, stored_sql, properties, is_superuser)
 
     def serves(self, asked: Database) -> bool:
         """See `Provider`. The name is random, so it is enough however the host is spelt."""
@@ -125,11 +148,15 @@ class PostgresProvider:
     @contextmanager
     def lend(self, asked: Database, run: object) -> Iterator[Database]:
         """See `Provider`. The reset follows the run, whose prepared transactions hinder others."""
+        user = self._cluster.user
         with free_number(self._name, self._last_copy) as number:
             self._last_copy = number
             name = f"{self._name}_{number}"
             marks = self._take(name) or self._copy(name)
+            self._facts.properties.note_omissions()
             yield Database(asked.address, name)
+            if not self._facts.is_superuser:  # It cannot end these when it needs a new copy.
+                pool.close_idle(lambda login: login.database == name and login.user != user)
             with suppress(Unschedulable):  # The next run tries again, and tells.
                 self._save(name, self._reset(name, marks))
 
@@ -172,7 +199,7 @@ class PostgresProvider:
     def _copy(self, name: str) -> Marks:
         try:
             with excused():
-                self._cluster.create(name, self._template)
+                self._cluster.create(name, self._template, self._facts.properties)
                 if self._plan is None:
                     return Marks("", "", [])
                 with self._resetter(name, self._plan) as (backend, _):

@@ -78,8 +78,14 @@ _CLASSES_AND_SCHEMAS = """
  FROM pg_class WHERE oid >= 16384)::text,
 (SELECT sum(xmin::text::int8) FROM pg_namespace WHERE nspname NOT LIKE 'pg\\_%')::text
 """
+# No event trigger sees these: the database itself, REASSIGN OWNED, and event triggers.
 _UNRESETTABLE = f"""
 concat_ws(' ',
+    (SELECT xmin FROM pg_database WHERE oid = {{database}}),
+    (SELECT {_VERSIONS} FROM pg_shdescription WHERE objoid = {{database}}),
+    (SELECT {_VERSIONS} FROM pg_shseclabel WHERE objoid = {{database}}),
+    (SELECT sum(hashtext((objid, refobjid)::text)) FROM pg_shdepend WHERE dbid = {{database}}),
+    (SELECT {_VERSIONS} FROM pg_event_trigger),
     (SELECT count(*) FROM pg_prepared_xact() WHERE dbid = {{database}}),
     (SELECT {_VERSIONS} FROM pg_db_role_setting WHERE setdatabase = {{database}}),
     (SELECT {_VERSIONS} FROM pg_largeobject_metadata),

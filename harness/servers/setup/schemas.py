@@ -41,6 +41,7 @@ _ON_A_DATABASE = re.compile(r"\s*(?:create|alter|drop)\s+database\b")
 _ON_RIGHTS = re.compile(
     r"\s*(?:grant|revoke|alter default privileges|alter\b.*\bowner to)\b", re.DOTALL
 )
+_NEWER_SETTING = re.compile(r"set (?:transaction_timeout = 0|default_toast_compression = )")
 _UNDEFINED_OBJECT = "42704"
 _PLAIN = str, bytes, int, float, PurePath, type(None)
 
@@ -202,8 +203,10 @@ class _Statement:
         try:
             rows(backend.exchange(request))
         except ServerError as error:
-            # A dump names the roles of its server. No run can use one that this server lacks.
-            if error.code == _UNDEFINED_OBJECT and _ON_RIGHTS.match(self.code):
+            # A dump names the roles of its server, and the settings of its pg_dump. No run can
+            # use one that this server lacks.
+            is_dispensable = _ON_RIGHTS.match(self.code) or _NEWER_SETTING.match(self.code)
+            if error.code == _UNDEFINED_OBJECT and is_dispensable:
                 with suppress(ServerError):  # It has aborted a transaction.
                     backend.query("SELECT")
                     return None

@@ -154,3 +154,18 @@ def test_pytest_shows_no_frame_with_the_pieces_of_a_misread_password(function):
         function(server="redis://:with/slash@localhost")
     assert len(raised.traceback.filter(raised)) == 1
     assert without_passwords("url = with/slash") == "url = ***"
+
+
+def test_a_dump_may_turn_off_a_setting_that_the_server_lacks(tmp_path):
+    dump = tmp_path / "dump.sql"
+    dump.write_text("SET transaction_timeout = 0;\nCREATE TABLE a AS SELECT 1")
+    assert rows_of(postgres_url(schema=dump)) == [(1,)]
+    dump.write_text("SET statment_timeout = 0")
+    with pytest.raises(UsageError, match="unrecognized configuration parameter"):
+        postgres_url(schema=dump)
+
+
+def test_files_run_with_the_options_of_the_url(postgres, tmp_path):
+    (tmp_path / "app.sql").write_text("CREATE SCHEMA app; CREATE TABLE a AS SELECT 1")
+    server = f"{postgres}?options=-c%20search_path%3Dapp"
+    assert rows_of(postgres_url(schema=tmp_path / "app.sql", server=server)) == [(1,)]
