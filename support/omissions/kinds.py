@@ -624,6 +624,16 @@ class OmissionKind(BaseKind):
         "not every order of an unordered reply was tried: {}",
         "sort the reply if its order matters",
     )
+    UNREPEATED_SCAN = (
+        _LIMIT,
+        "no scan returned an element twice, as Redis may: {}",
+        "collect the elements in a set if repeats matter",
+    )
+    UNDIVIDED_SCRIPT = (
+        _LIMIT,
+        "the steps within a script or a function of Redis, which ran as one point: {}",
+        "send its commands one by one if others may come between them",
+    )
     PROMPT_MESSAGES = (
         _LIMIT,
         "messages reached a blocking subscriber without delay: {}",
@@ -634,7 +644,7 @@ class OmissionKind(BaseKind):
         "a run relied on what an earlier run had set up in the server: {}",
         "set it up in each run, or before the runs",
     )
-    LIBRARY_STATE = (
+    LIBRARY_STATE = (  # Stored results and manifests may name it.
         _DOUBT,
         "the variables of a library of Redis functions were reset for each call: {}",
         "keep state in keys, and declare constant tables within the functions",

@@ -1,4 +1,4 @@
-"""The subscriptions of a connection, whose channels have other names in the server."""
+"""The subscriptions of a connection, whose channels have a prefix in a shared server."""
 
 from __future__ import annotations
 
@@ -6,11 +6,14 @@ import re
 from itertools import groupby
 from typing import Any
 
+from quorate.support.omissions import OmissionKind
+
 from . import resp
+from .commands import Command
 from .keyspace import Keyspace
 
-_EVENTS = b"__key"
-_NUMBER = re.compile(rb"(?<=@)\d+(?=__)")
+_EVENT = re.compile(rb"__(?:sub)?key(?:\*|(?:space|event)[a-z]*[@*])(?:(\d+)__)?")
+_WILDCARD = re.compile(rb"[*?[]")
 
 
 class Subscriptions:
@@ -18,7 +21,6 @@ class Subscriptions:
 
     def __init__(self, keyspace: Keyspace) -> None:
         self._keyspace = keyspace
-        self._prefix = keyspace.prefix.encode()
         self._active: dict[tuple[bytes, bytes], None] = {}
         """Each kind and name in the server, from the oldest on."""
 
@@ -28,12 +30,12 @@ class Subscriptions:
     @property
     def has_events(self) -> bool:
         """True if it listens to keyspace events."""
-        return any(name.startswith(_EVENTS) for _, name in self._active)
+        return any(_may_be_event(kind, name) for kind, name in self._active)
 
-    def request(self, words: list[bytes]) -> bytes:
+    def request(self, command: Command) -> bytes:
         """The frame for the server of a command that subscribes or unsubscribes."""
-        names = [self._in_server(name) for name in words[1:]]
-        verb = words[0].lower()
+        verb = command.words[0].lower()
+        names = [self._in_server(name, command) for name in command.words[1:]]
         everything = [name for kind, name in self._active if verb == kind + b"unsubscribe"]
         return resp.encode(verb, *(names or everything))
 
@@ -54,23 +56,40 @@ class Subscriptions:
             self._active.pop((verb.removesuffix(b"unsubscribe"), name), None)
         elif verb.endswith(b"subscribe"):
             self._active[verb.removesuffix(b"subscribe"), name] = None
-        try:
-            names = [resp.bulk(self._in_program(channel)) for channel in (name, *rest[:-1])]
-        except KeyError:  # A pattern has matched an event in a database of another run.
-            return b""
+        channels = [name, *rest[:-1]]
+        event = _EVENT.match(channels[-1])
+        prefix = self._keyspace.prefix.encode()
+        if prefix and event and event[1] and int(event[1]) not in self._keyspace.numbers:
+            return b""  # A pattern has matched an event in somebody else's database.
+        names = [resp.bulk(channel.removeprefix(prefix)) for channel in channels]
         return b"".join([frame[: frame.index(b"\n") + 1], parts[0], *names, parts[-1]])
 
-    def _in_server(self, name: bytes) -> bytes:
-        if not name.startswith(_EVENTS):
-            return self._prefix + name
-        self._keyspace.inherit_events()
-        return _NUMBER.sub(lambda found: b"%d" % self._keyspace.lease(int(found[0])), name, 1)
+    def _in_server(self, name: bytes, command: Command) -> bytes:
+        keyspace = self._keyspace
+        event = _EVENT.match(name)
+        if event and event[1]:
+            keyspace.lease(int(event[1]))
+        if _may_be_event(command.words[0][:1].lower(), name):
+            keyspace.inherit_events()
+            if keyspace.prefix and not event:
+                what = "keyspace events for a pattern that also matches channels"
+                command.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(what),)
+        return name if event else keyspace.prefix.encode() + name
 
-    def _in_program(self, name: bytes) -> bytes:
-        if not name.startswith(_EVENTS):
-            return name.removeprefix(self._prefix)
-        numbers = {real: number for number, real in self._keyspace.numbers.items()}
-        return _NUMBER.sub(lambda found: b"%d" % numbers[int(found[0])], name, 1)
+
+def is_expiry(frame: bytes) -> bool:
+    """True for a message with the event `expired`."""
+    *_, channel, data = resp.decode(frame)
+    event = data if channel.startswith(b"__keyspace@") else channel.rpartition(b":")[2]
+    return bool(event == b"expired")
+
+
+def _may_be_event(kind: bytes, name: bytes) -> bool:
+    if kind == b"p" and (wildcard := _WILDCARD.search(name)):
+        head = name[: wildcard.start()]
+        if b"__keyspace@".startswith(head) or b"__keyevent@".startswith(head):
+            return True
+    return bool(_EVENT.match(name))
 
 
 def _matched_message(frame: bytes) -> Any:

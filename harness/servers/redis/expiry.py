@@ -1,17 +1,17 @@
-"""The deadlines of the keys of one database.
+"""The deadlines of a run's keys.
 
 NOTE(shifted-deadlines): During a run, a key's deadline in the server is its virtual date plus
 `SHIFT`. The server thus keeps, moves, compares and drops deadlines by its own rules, but never
-reaches one. We delete the keys that are due before each request. A deadline from outside the run
-stays real, since its key may belong to somebody else.
+reaches one. We delete the keys that are due before each request. Only a deadline that the run has
+set counts as shifted. Any other stays real, however far it is, since its key is somebody else's.
 """
 
 from __future__ import annotations
 
-from .resp import RedisClient
+from .resp import RedisClient, Word
 
-SHIFT = 10**15
-"""In milliseconds: some 30,000 years, and still exact in Lua."""
+SHIFT = 4321 * 10**12
+"""In milliseconds: no usual way to write "for ever", and still exact in Lua."""
 
 _READ = """redis.call('select', ARGV[1])
 local found = {}
@@ -20,43 +20,52 @@ for _, key in ipairs(redis.call('keys', '*')) do
   if deadline > 0 and deadline < 2^53 then table.insert(found, {key, deadline}) end
 end
 return found"""
-_WRITE = """redis.call('select', ARGV[1])
-for at = 2, #ARGV, 2 do redis.call('pexpireat', ARGV[at], ARGV[at + 1]) end"""
+_IF_UNCHANGED = """redis.call('select', ARGV[1])
+if redis.call('pexpiretime', ARGV[2]) == tonumber(ARGV[3]) then
+  return redis.call(ARGV[4], ARGV[2], unpack(ARGV, 5))
+end"""
+
+
+def if_unchanged(number: int, key: bytes, deadline: int, *command: Word) -> list[Word]:
+    """A command for a key, which does nothing if the key has got another deadline meanwhile."""
+    return ["EVAL", _IF_UNCHANGED, 0, number, key, deadline, *command]
 
 
 class Deadlines:
-    """All dates are in milliseconds. The `lead` of the server's clock is over the virtual one."""
+    """A deadline is the server's value, and a date is virtual. Both are in milliseconds."""
 
-    def __init__(self, monitor: RedisClient, number: str) -> None:
+    def __init__(self, monitor: RedisClient) -> None:
         self._monitor = monitor
-        self._number = number
-        self._real: dict[tuple[bytes, int], int] = {}
-        """For each key with a real deadline, the virtual date of that at the first reading."""
-        self.foreign: set[bytes] = set()
-        """The keys that had a real deadline at the last reading."""
+        self._foreign: dict[int, int] = {}
+        """The date of each real deadline, as of its first reading."""
+        self.own: set[int] = set()
 
-    def read(self, lead: int) -> dict[bytes, int]:
-        """The virtual dates of all deadlines."""
-        stored = self._stored()
-        self.foreign = {key for key, date in stored.items() if date < SHIFT}
-        dates = {key: date - SHIFT for key, date in stored.items()}
-        for key in self.foreign:
-            dates[key] = self._real.setdefault((key, stored[key]), stored[key] - lead)
-        return dates
+    def claim(self, deadline: int) -> None:
+        """Take a deadline that a command of the run has named, unless another had it first."""
+        if deadline not in self._foreign:
+            self.own.add(deadline)
 
-    def expire(self, key: bytes) -> None:
-        """Delete a key."""
-        self._write({key: 1})
+    def read(self, number: int, lead: int) -> list[tuple[int, int, bytes, int]]:
+        """Each date, database, key and deadline. `lead` is real time less virtual time."""
+        found = []
+        for key, deadline in self._monitor.call("EVAL", _READ, 0, number):
+            if deadline in self.own:
+                date = deadline - SHIFT
+            else:
+                date = self._foreign.setdefault(deadline, deadline - lead)
+            found.append((date, number, key, deadline))
+        return found
 
-    def restore(self, lead: int) -> None:
-        """Give each key of a run the time that it has left."""
-        dates = {key: date - SHIFT for key, date in self._stored().items() if date >= SHIFT}
-        self._write({key: date + lead for key, date in dates.items()})
+    def expire(self, number: int, key: bytes, deadline: int, *, is_heard: bool) -> None:
+        """Remove a key. The server sends the event `expired` only if it does so by itself."""
+        command = ["set", "", "px", "1"] if is_heard else ["del"]
+        if self._monitor.call(*if_unchanged(number, key, deadline, *command)) and is_heard:
+            self._monitor.call("SELECT", number)
+            while self._monitor.call("PTTL", key) in (0, 1):
+                pass
 
-    def _stored(self) -> dict[bytes, int]:
-        return dict(self._monitor.call("EVAL", _READ, 0, self._number))
-
-    def _write(self, dates: dict[bytes, int]) -> None:
-        if dates:
-            words = [word for key, date in dates.items() for word in (key, b"%d" % date)]
-            self._monitor.call("EVAL", _WRITE, 0, self._number, *words)
+    def restore(self, number: int, lead: int) -> None:
+        """Give each key of the run the time that it has left."""
+        for date, _, key, deadline in self.read(number, lead):
+            if deadline in self.own:
+                self._monitor.call(*if_unchanged(number, key, deadline, "pexpireat", date + lead))

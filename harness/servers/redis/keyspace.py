@@ -4,36 +4,29 @@ from __future__ import annotations
 
 import json
 import math
-import os
+import re
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass
+from typing import Any
 
+from quorate.support.keeper import family
 from quorate.support.omissions import OmissionKind
 
 from ...outside import note_omission
 from ..contract import Address, RunClock, Unschedulable
 from ..leases import Database, leased, partly_provided, provider_of
+from ..turns import turn
 from . import resp, scripts
 from .commands import Command
-from .events import EVENTS, borrowed_setting, events_of
-from .expiry import Deadlines
+from .expiry import SHIFT, Deadlines, if_unchanged
+from .known import CommandInfo
 from .resp import RedisClient, ReplyError, Word
+from .undo import UndoLog
 
+EVENTS = b"notify-keyspace-events"
 _OLDEST = 7  # It has brought PEXPIRETIME.
-
-
-@dataclass(frozen=True)
-class CommandInfo:
-    """The server's description of a command. A negative arity is a least number of words."""
-
-    arity: int = 0
-    flags: frozenset[bytes] = frozenset()
-
-    def accepts(self, count: int) -> bool:
-        """True if the command exists, and takes so many words."""
-        return count == self.arity or 0 < -self.arity <= count
-
+_OUTSIDE_EXPIRY = OmissionKind.UNCONTROLLED_SERVER.of("an expiry that was set outside the run")
+_NOTED = {b"ordered": OmissionKind.SERVER_ORDER, b"paged": OmissionKind.UNREPEATED_SCAN}
 
 _descriptions: dict[tuple[Address, str], CommandInfo] = {}
 _asked_events: dict[Address, bytes] = {}
@@ -50,8 +43,7 @@ def refusal(what: str) -> Unschedulable:
 
 def check_server(client: RedisClient) -> None:
     """Refuse a server that cannot be scheduled. Raises ReplyError if it wants a password."""
-    greeting = client.call("HELLO")
-    facts = dict(zip(greeting[::2], greeting[1::2], strict=True))
+    facts = resp.pairs(client.call("HELLO"))
     if (mode := facts[b"mode"].decode()) != "standalone":
         raise Unschedulable(
             f"it uses Redis {mode.title()}; give it a single server, as from redis_url()"
@@ -61,10 +53,12 @@ def check_server(client: RedisClient) -> None:
 
 
 class Keyspace:
-    """Databases are known by the program's numbers. Dates are virtual, in milliseconds."""
+    """Dates are virtual, in milliseconds."""
 
     monitor: RedisClient
     """Our own connection, from the first lease on."""
+    undo: UndoLog
+    _deadlines: Deadlines
 
     def __init__(self, address: Address, clock: RunClock) -> None:
         self.named_address = address
@@ -72,17 +66,20 @@ class Keyspace:
         """The server that has the leased databases."""
         self.clock = clock
         self.credentials: list[bytes] = []
-        self.numbers: dict[int, int] = {}
-        """The number in the server for each of the program's."""
-        self.prefix = f"quorate:{os.getpid()}:"
-        """Begins the run's channels, since those of a server are common to all its databases."""
+        self.numbers: list[int] = []
+        """The leased databases."""
+        self.tag = f"quorate_{scripts.digest(bytes(family().folder))[:12].decode()}_"
+        """Begins the names of the run's functions, which are common to all databases."""
+        self.prefix = self.tag
+        """Begins its channels likewise, unless the run has a whole server."""
         self.changes = 0
         """Grows whenever a client may have been woken, or sent a message."""
         self.next_expiry = math.inf
         """No key expires before this date."""
-        self.listeners: dict[Callable[[], object], None] = {}
-        """For each subscriber to keyspace events, a way to discard those that are on their way."""
-        self._deadlines: dict[int, Deadlines] = {}
+        self.listeners: dict[Callable[[], None], None] = {}
+        """For each subscriber to keyspace events, a way to drop all new ones but `expired`."""
+        self._kept: set[int] = set()
+        """The databases that outlast the run."""
         self._groups: set[tuple[int, bytes, bytes]] = set()
         self._digests: dict[bytes, bytes] = {}
         self._is_flushed = False
@@ -103,10 +100,13 @@ class Keyspace:
         seconds, microseconds = self.monitor.call("TIME")
         return int(seconds) * 1000 + int(microseconds) // 1000
 
-    def lease(self, number: int) -> int:
-        """The number in the server of the database that the run has for one of the program's."""
+    def _lead(self) -> int:
+        return self._real_now() - self.now
+
+    def lease(self, number: int) -> None:
+        """Take a database for the run. Raises ReplyError."""
         if number in self.numbers:
-            return self.numbers[number]
+            return
         asked = Database(self.named_address, str(number))
         if asked.address in partly_provided and provider_of(asked) is None:
             raise Unschedulable(
@@ -119,37 +119,40 @@ class Keyspace:
         self.monitor.call("SELECT", given.name)
         if self._is_flushed:
             self.monitor.call("FLUSHDB")
-        self.numbers[number] = int(given.name)
-        self._deadlines[number] = Deadlines(self.monitor, given.name)
+        self.numbers.append(number)
+        if provider_of(asked) is None:
+            self._kept.add(number)
         if self.monitor.call("DBSIZE"):
-            dates = self._deadlines[number].read(self._real_now() - self.now)
-            self.next_expiry = min([self.next_expiry, *dates.values()])
-        return self.numbers[number]
+            dates = [date for date, *_ in self._deadlines.read(number, self._lead())]
+            self.next_expiry = min([self.next_expiry, *dates])
 
     def _connect(self, address: Address) -> None:
         self.address = address
-        self.monitor = self._held.enter_context(self.dial(address))
+        if address != self.named_address:
+            self.prefix = ""
+        self.undo = UndoLog(address, tuple(self.credentials))
+        self.undo.run()  # for a run that was killed
+        self.monitor = self._held.enter_context(RedisClient.logged_in(address, self.credentials))
+        self._deadlines = Deadlines(self.monitor)
         self._started = self._real_now()
 
-    def dial(self, address: Address) -> RedisClient:
-        """Connect as the program's user."""
-        with ExitStack() as on_error:
-            client = on_error.enter_context(RedisClient(address))
-            if self.credentials:
-                client.call("AUTH", *self.credentials)
-            on_error.pop_all()
-        return client
+    def ask_named(self, *words: Word) -> Any:
+        """Run a command on the server that the program knows outside the runs."""
+        with RedisClient.logged_in(self.named_address, self.credentials) as client:
+            return client.call(*words)
 
     def describe(self, name: str) -> CommandInfo:
         """Ask the server about a command."""
         key = self.named_address, name
         if key not in _descriptions:
-            [found] = self.monitor.call("COMMAND", "INFO", name.replace(" ", "|"))
-            if found is None:
-                return CommandInfo()
-            _, arity, flags, _, _, _, _, tips, *_ = found
-            _descriptions[key] = CommandInfo(arity, frozenset([*flags, *tips]))
+            _descriptions[key] = CommandInfo.read(self.monitor, name)
         return _descriptions[key]
+
+    def judge(self, command: Command, request: Command) -> None:
+        """Name all that is not controlled in a command, which may be a part of a request."""
+        if (info := self.describe(command.name)).arity:
+            is_translated = command.words[0].lower() in scripts.translations()
+            request.omissions += info.omissions(command, is_translated=is_translated)
 
     def load(self, script: bytes) -> bytes:
         """Load a translation, and return its digest. Raises ReplyError."""
@@ -167,20 +170,24 @@ class Keyspace:
             "seed": self.clock.entropy.getrandbits(31) if draws else 0,
             "order": str(self.clock.seed),
             "prefix": self.prefix,
-            "databases": [*self.numbers.values(), self.numbers[number]],
+            "databases": [*self.numbers, number],
+            "is_heard": draws and self._are_sets_heard(),
         }
         return json.dumps(run)
 
-    def evaluate(self, number: int, script: bytes, *arguments: Word) -> bytes:
-        """Run a translated script of our own, and return a frame for `unwrap`."""
-        self.monitor.call("SELECT", self.numbers[number])
-        context = self.context(number, draws=False)
-        self.monitor.link.sendall(resp.encode("EVALSHA", self.load(script), 0, *arguments, context))
-        return self.monitor.receive()
+    def _are_sets_heard(self) -> bool:
+        try:
+            return bool(self.listeners and re.search(b"[As]", self._events()))
+        except ReplyError:  # A managed server hides its settings.
+            return True
 
     def handle(self, number: int, handler: bytes, *arguments: Word) -> bytes:
-        """Call a handler as `evaluate` does."""
-        return self.evaluate(number, scripts.translations()[handler], handler, *arguments)
+        """Call a handler of the translations, and return a frame for `unwrap`."""
+        self.monitor.call("SELECT", number)
+        script = self.load(scripts.translations()[handler])
+        context = self.context(number, draws=False)
+        self.monitor.link.sendall(resp.encode("EVALSHA", script, 0, handler, *arguments, context))
+        return self.monitor.receive()
 
     def unwrap(self, frame: bytes, number: int, request: Command) -> bytes | None:
         """Act on the notes of a translated script, and return its own reply if it has one."""
@@ -188,16 +195,20 @@ class Keyspace:
             return frame
         for note in resp.decode(parts[0]):
             match note:
-                case [b"deadline", date]:
-                    self.next_expiry = min(self.next_expiry, date)
+                case [b"deadline", key, deadline]:
+                    self._claim(number, key, deadline)
+                case [b"read", deadline] if deadline not in self._deadlines.own:
+                    request.omissions += (_OUTSIDE_EXPIRY,)
+                case [b"called", *words]:
+                    self.judge(Command(b"", words=words), request)
                 case [b"group", key, group]:
                     self._groups.add((number, key, group))
                 case [b"published"]:
                     request.commits = True
                 case [b"contended"]:
                     request.is_contended = True
-                case [b"ordered"] if not request.is_urgent:
-                    request.omissions += (OmissionKind.SERVER_ORDER.of(request.name),)
+                case [kind] if kind in _NOTED and not request.is_urgent:
+                    request.omissions += (_NOTED[kind].of(request.name),)
                 case [b"flushed"]:
                     self._is_flushed = True
                 case [b"uncontrolled", what]:
@@ -206,47 +217,42 @@ class Keyspace:
                     raise refusal(what.decode())
         return parts[1] if parts[1:] else None
 
-    def _take_due(self) -> list[tuple[int, int, bytes]]:
-        """The date, database and name of each key whose time has come, in order."""
-        if self.now < self.next_expiry:
-            return []
-        lead = self._real_now() - self.now
-        keys = [
-            (date, number, key)
-            for number, deadlines in self._deadlines.items()
-            for key, date in deadlines.read(lead).items()
-        ]
-        self.next_expiry = min((date for date, _, _ in keys if date > self.now), default=math.inf)
-        return sorted(entry for entry in keys if entry[0] <= self.now)
+    def _claim(self, number: int, key: bytes, deadline: int) -> None:
+        self._deadlines.claim(deadline)
+        self.next_expiry = min(self.next_expiry, deadline - SHIFT)
+        if number in self._kept and deadline in self._deadlines.own:
+            real = deadline - SHIFT + self._lead()
+            self.undo.add(*if_unchanged(number, key, deadline, "pexpireat", real))
 
     def expire(self) -> None:
-        """Remove the keys that are due. Subscribers hear `expired`, and not our `del`."""
-        due = []
-        for _, number, key in self._take_due():
-            if key in self._deadlines[number].foreign:
-                what = "an expiry that was set outside the run"
-                note_omission(OmissionKind.UNCONTROLLED_SERVER.of(what))
-            else:
-                self._deadlines[number].expire(key)
-                self.changes += 1
-                due.append((number, key))
-        if not (due and self.listeners):
+        """Remove the run's keys that are due, in the order of their dates."""
+        if self.now < self.next_expiry:
             return
-        for discard in self.listeners:
-            discard()
-        events = events_of(self.monitor)
-        for number, key in due if b"x" in events or b"A" in events else ():
-            real = self.numbers[number]
-            if b"K" in events:
-                self.monitor.call("PUBLISH", b"__keyspace@%d__:%b" % (real, key), "expired")
-            if b"E" in events:
-                self.monitor.call("PUBLISH", b"__keyevent@%d__:expired" % real, key)
+        lead = self._lead()
+        keys = sorted(key for number in self.numbers for key in self._deadlines.read(number, lead))
+        self.next_expiry = math.inf
+        for date, number, key, deadline in keys:
+            if date > self.now:
+                self.next_expiry = date
+                break
+            if deadline not in self._deadlines.own:
+                note_omission(_OUTSIDE_EXPIRY)
+                continue
+            self._deadlines.expire(number, key, deadline, is_heard=bool(self.listeners))
+            self.changes += 1
+            for hear_expiry in self.listeners:
+                hear_expiry()
+
+    def _events(self) -> bytes:
+        return bytes(self.monitor.call("CONFIG", "GET", EVENTS)[1])
 
     def borrow_events(self) -> bytes:
         """Let the run change the keyspace events. Return those that must stay on, for others."""
         if self._original_events is None:
-            setting = borrowed_setting(self.monitor, self.address, self.credentials)
-            self._original_events = self._held.enter_context(setting)
+            server = self.monitor.call("INFO", "server").split(b"run_id:")[1].split()[0]
+            self._held.enter_context(turn(f"events of {server.decode()}"))
+            self._original_events = self._events()
+            self.undo.add("CONFIG", "SET", EVENTS, self._original_events)
         return self._original_events
 
     def note_events(self, events: bytes, reply: bytes) -> bytes:
@@ -262,16 +268,16 @@ class Keyspace:
         if events := _asked_events.get(self.named_address, b""):
             note_omission(OmissionKind.EARLIER_RUN.of(EVENTS.decode()))
         if self.address != self.named_address:
-            with self.dial(self.named_address) as client:
-                events += events_of(client)
+            events += self.ask_named("CONFIG", "GET", EVENTS)[1]
         if events:
             self.monitor.call("CONFIG", "SET", EVENTS, events + self.borrow_events())
 
     def end(self) -> None:
         """Leave real times in the databases that the program keeps, and give all back."""
         with self._held, suppress(OSError, ReplyError):
-            for number, deadlines in self._deadlines.items():
-                if provider_of(Database(self.named_address, str(number))) is None:
-                    deadlines.restore(self._real_now() - self.now)
+            if self.numbers:
+                self._held.callback(self.undo.run)
+            for number in self._kept:
+                self._deadlines.restore(number, self._lead())
             for number, key, group in self._groups:
                 self.handle(number, b"restore_deliveries", key, group)

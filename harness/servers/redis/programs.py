@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
+from typing import Any
 
 from quorate.support.omissions import OmissionKind
 
@@ -13,6 +13,7 @@ from .commands import Command
 from .keyspace import Keyspace, refusal
 from .resp import ReplyError
 
+_LIST = "FUNCTION", "LIST"
 _libraries = defaultdict[Address, dict[bytes, tuple[bytes, list[bytes]]]](dict)
 """The code and functions of each library. They outlast a run, since a program may load once."""
 _last_read: dict[tuple[Address, bytes], bytes] = {}
@@ -32,13 +33,13 @@ class StoredPrograms:
         self._missed: set[bytes] = set()
         self._has_read = False
         self._loaded: set[bytes] = set()
+        self._installed: set[bytes] = set()
+        """The libraries whose translations are in the server."""
         self._deleted: set[bytes] = set()
 
     def script(self, command: Command, request: Command) -> bytes:
-        """The Lua for a command of the families EVAL and FCALL, which may be part of a request."""
+        """The Lua for a command of the family EVAL, which may be part of a request."""
         given = command.words[1]
-        if command.name.startswith("FCALL"):
-            return scripts.of_library(self._library_with(given, request))
         if not command.name.startswith("EVALSHA"):
             self._load_script(given)
             return given
@@ -77,6 +78,9 @@ class StoredPrograms:
                 names = present if command.name == "FUNCTION FLUSH" else {*arguments}
                 if not names <= present:
                     raise ReplyError("ERR Library not found")
+                for name in names & self._installed:
+                    self._keyspace.monitor.call("FUNCTION", "DELETE", self._tagged(name))
+                self._installed -= names
                 self._deleted |= names
             case _:
                 raise refusal(command.name)
@@ -85,8 +89,7 @@ class StoredPrograms:
     def _has_script(self, digest: bytes) -> bool:
         """True if a script was loaded in this run, or outside the runs."""
         if not (self._is_flushed or digest in self._is_cached):
-            with self._keyspace.dial(self._keyspace.named_address) as client:
-                self._is_cached[digest] = client.call("SCRIPT", "EXISTS", digest) == [1]
+            self._is_cached[digest] = self._keyspace.ask_named("SCRIPT", "EXISTS", digest) == [1]
         return self._is_cached.get(digest, False)
 
     def _load_script(self, text: bytes) -> bytes:
@@ -96,46 +99,61 @@ class StoredPrograms:
         _lasting.setdefault((self._keyspace.named_address, digest), digest not in self._missed)
         return digest
 
+    def _tagged(self, name: bytes) -> bytes:
+        return self._keyspace.tag.encode() + name
+
     def _load_library(self, command: Command) -> bytes:
-        code = command.words[-1]
-        if (found := re.match(rb"#!lua .*?name=(\w+)", code, re.IGNORECASE)) is None:
+        *options, code = command.words[2:]
+        if (found := scripts.LIBRARY_NAME.match(code)) is None:
             raise ReplyError("ERR Missing library metadata")
-        name = found[1]
-        if name in self._loaded - self._deleted and not command.option(b"REPLACE", 2):
-            raise ReplyError(f"ERR Library '{name.decode()}' already exists")
-        self._learn(name, code)
+        name = found[2]
+        if name in self._installed - self._loaded:  # Each run may load it anew.
+            options = [b"REPLACE"]
+        self._install(name, code, *options)
+        [library] = self._keyspace.monitor.call(*_LIST, "LIBRARYNAME", self._tagged(name))
+        functions = [function.removeprefix(self._tagged(b"")) for function in _functions(library)]
+        self._known[name] = code, functions
         self._loaded.add(name)
         self._deleted.discard(name)
         return name
 
-    def _learn(self, name: bytes, code: bytes) -> None:
-        number = next(iter(self._keyspace.numbers))
-        script = scripts.wrapped(scripts.of_library(code))
-        _, functions = resp.decode(self._keyspace.evaluate(number, script))
-        if isinstance(functions, ReplyError):
-            raise functions
-        self._known[name] = code, functions
+    def _install(self, name: bytes, code: bytes, *options: bytes) -> None:
+        keyspace = self._keyspace
+        keyspace.undo.add("FUNCTION", "DELETE", self._tagged(name))
+        translation = scripts.wrapped_library(code, keyspace.tag)
+        try:
+            keyspace.monitor.call("FUNCTION", "LOAD", *options, translation)
+        except ReplyError as error:
+            raise ReplyError(str(error).replace(keyspace.tag, "")) from None
+        self._installed.add(name)
 
     def _read_libraries(self) -> None:
         if self._has_read:
             return
-        address = self._keyspace.named_address
-        with self._keyspace.dial(address) as client:
-            for _, name, *_, code in client.call("FUNCTION", "LIST", "WITHCODE"):
-                if _last_read.get((address, name)) != code and name not in self._loaded:
-                    self._learn(name, code)
-                    _last_read[address, name] = code
+        for library in self._keyspace.ask_named(*_LIST, "WITHCODE"):
+            _, name, *_, code = library
+            key = self._keyspace.named_address, name
+            is_ours = name in self._loaded or name.startswith(b"quorate_")
+            if _last_read.get(key) != code and not is_ours:
+                self._known[name] = code, _functions(library)
+                _last_read[key] = code
         self._has_read = True
 
-    def _library_with(self, function: bytes, request: Command) -> bytes:
+    def function(self, called: bytes, request: Command) -> tuple[bytes, bytes]:
+        """The server's name for a function of the program, and the code of its library."""
         self._read_libraries()
-        for name, (code, functions) in self._known.items():
-            if function in functions and name not in self._deleted:
-                title = f"the library {name.decode()}"
+        for name in sorted(self._known, key=lambda name: name not in self._installed):
+            code, functions = self._known[name]
+            if called.lower() in functions and name not in self._deleted:
                 is_outside = _last_read.get((self._keyspace.named_address, name)) == code
                 if not (is_outside or name in self._loaded):
+                    title = f"the library {name.decode()}"
                     request.omissions += (OmissionKind.EARLIER_RUN.of(title),)
-                if scripts.may_keep_state(code):
-                    request.omissions += (OmissionKind.LIBRARY_STATE.of(name.decode()),)
-                return code
+                if name not in self._installed:
+                    self._install(name, code)
+                return self._tagged(called), code
         raise ReplyError("ERR Function not found")
+
+
+def _functions(library: list[Any]) -> list[bytes]:
+    return [name.lower() for _, name, *_ in resp.pairs(library)[b"functions"]]

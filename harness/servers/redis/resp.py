@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import select
+from collections.abc import Sequence
 from typing import Any, Self
 
 from ..contract import Address
@@ -88,6 +89,11 @@ def _decode(frame: bytes, at: int) -> tuple[Any, int]:
     return int(data) if kind in b":" else data, end
 
 
+def pairs(cells: list[Any]) -> dict[Any, Any]:
+    """The map that a flat list stands for."""
+    return dict(zip(cells[::2], cells[1::2], strict=True))
+
+
 def checked(frame: bytes) -> Any:
     """Decode a frame. Raises ReplyError."""
     if isinstance(answer := decode(frame), ReplyError):
@@ -101,6 +107,18 @@ class RedisClient:
     def __init__(self, address: Address) -> None:
         self.link = dial(address)
         self._buffer = bytearray()
+
+    @classmethod
+    def logged_in(cls, address: Address, credentials: Sequence[bytes]) -> Self:
+        """Connect with the arguments of AUTH, if there are any. Raises ReplyError."""
+        client = cls(address)
+        try:
+            if credentials:
+                client.call("AUTH", *credentials)
+        except BaseException:
+            client.close()
+            raise
+        return client
 
     def __enter__(self) -> Self:
         return self

@@ -12,33 +12,16 @@ from typing import Any
 
 from .expiry import SHIFT
 
-UNCONTROLLED = (
-    *("HRANDFIELD", "ZRANDMEMBER", "OBJECT IDLETIME", "OBJECT FREQ", "XINFO CONSUMERS"),
-    *("HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT", "HGETEX", "HSETEX", "MSETEX"),
-    "PUBSUB NUMPAT",
-)
-"""The commands that depend on real time, chance or other workers, and are not translated."""
-
+_FOLDER = Path(__file__).with_name("lua")
 _HANDLERS = "expiry", "streams", "order", "sharing"
 _ONE_COMMAND = b"return {notes, handlers[ARGV[1]:lower()](ARGV)}"
-_LIBRARY = b"""local functions = {} \
-function redis.register_function(name, callback) \
-if type(name) == 'table' then name, callback = name.function_name, name.callback end \
-functions[name] = callback end; (function() --%b
-end)()
-if #ARGV > 0 then return functions[table.remove(ARGV)](KEYS, ARGV) end
-local names = {}
-for name in pairs(functions) do table.insert(names, name) end
-return names"""
-_QUOTED = re.compile(rb"""(?s)(?:--)?\[(=*)\[.*?]\1]|--[^\n]*|(['"])(?:\\.|[^\\])*?\2""")
-_CONSTANT = re.compile(rb"\s+(\w+)\s*=\s*(?:-?\d|(?:true|false|function)\b)")
+LIBRARY_NAME = re.compile(rb'(#!lua [^\n]*?name="?)(\w+)', re.IGNORECASE)
 _NEARBY = 3  # references from a local variable
 _texts: dict[bytes, bytes | None] = {}
 
 
 def _joined(*parts: str) -> bytes:
-    folder = Path(__file__).with_name("lua")
-    texts = [(folder / f"{part}.lua").read_bytes() for part in ("common", *parts)]
+    texts = [(_FOLDER / f"{part}.lua").read_bytes() for part in ("common", *parts)]
     return b"local SHIFT = %d\n%b" % (SHIFT, b"".join(texts))
 
 
@@ -64,43 +47,22 @@ def wrapped(script: bytes) -> bytes:
     if script.startswith(b"#!"):
         shebang, newline, script = script.partition(b"\n")
         shebang += newline
-    uncontrolled = ", ".join(f"['{name}'] = true" for name in UNCONTROLLED)
-    lines = [
-        b"%blocal function program(redis, server) %b" % (shebang, script),
-        f"end local UNCONTROLLED = {{{uncontrolled}}}".encode(),
-        _joined(*_HANDLERS, "view"),
-    ]
-    return b"\n".join(lines)
-
-
-def of_library(code: bytes) -> bytes:
-    """A script that calls the function which its last argument names, or else lists all."""
-    return _LIBRARY % code
+    ending = _joined(*_HANDLERS, "view")
+    return b"%blocal function program(redis, server) %b\nend %b" % (shebang, script, ending)
 
 
 @lru_cache(maxsize=256)
-def may_keep_state(library: bytes) -> bool:
-    """True if a library makes closures, or has an outer variable that is no plain constant."""
-    code = _QUOTED.sub(lambda found: b" " if found[0].startswith(b"--") else b" 0 ", library)
-    blocks: list[bytes] = []
-    for word in re.finditer(rb"\b(?:function|do|if|end|local(?!\s+function\b))\b", code):
-        if word[0] == b"end":
-            del blocks[-1:]
-        elif word[0] == b"function" and b"function" in blocks:
-            if not code[: word.start()].rstrip().endswith((b",", b"(")):  # as for table.sort
-                return True
-            blocks.append(word[0])
-        elif word[0] != b"local":
-            blocks.append(word[0])
-        elif b"function" not in blocks and not _is_constant(code, word.end()):
-            return True
-    return False
-
-
-def _is_constant(code: bytes, start: int) -> bool:
-    if (declared := _CONSTANT.match(code, start)) is None:
-        return False
-    return len(re.findall(rb"\b%b(?:\s*,\s*[\w.]+)*\s*=(?!=)" % declared[1], code)) == 1
+def wrapped_library(code: bytes, tag: str) -> bytes:
+    """The translation of a library, whose names get a prefix. Lines keep their numbers."""
+    shebang, _, body = code.partition(b"\n")
+    lines = [
+        LIBRARY_NAME.sub(rb"\1%b\2" % tag.encode(), shebang),
+        b"local function library(redis, server) " + body,
+        b"end local TAG = '%b' local function translated(ARGV, program)" % tag.encode(),
+        _joined(*_HANDLERS, "view") + b"end",
+        (_FOLDER / "library.lua").read_bytes(),
+    ]
+    return b"\n".join(lines)
 
 
 def remember(script: bytes) -> bytes:

@@ -12,7 +12,7 @@ from quorate.support.passwords import hide
 
 from ..contract import Address, Request, RunClock, Unschedulable
 from . import resp, scripts
-from .channels import Subscriptions
+from .channels import Subscriptions, is_expiry
 from .commands import Command, take_commands
 from .keyspace import Keyspace, check_server
 from .polling import PollingDelay
@@ -154,8 +154,8 @@ class RedisSession:
         if self._credentials:
             hide(self._credentials[-1].decode(errors="replace"))
         self._translator.number = int(command.words[-1]) if is_selecting else 0
-        number = keyspace.lease(self._translator.number)
-        setup = [resp.encode("SELECT", number), resp.encode("CLIENT", "ID")]
+        keyspace.lease(self._translator.number)
+        setup = [resp.encode("SELECT", self._translator.number), resp.encode("CLIENT", "ID")]
         if self._address != keyspace.address:
             self._client.close()
             self._dial()
@@ -175,7 +175,7 @@ class RedisSession:
         if self._queued is not None:
             return self._within_multi(command, self._queued, is_valid=is_valid)
         if name.endswith("SUBSCRIBE"):
-            self._listen(self._subscriptions.request(command.words))
+            self._listen(self._subscriptions.request(command))
         elif self._subscriptions and self._translator.version == 2:
             self._listen(command.payload)  # The server allows only PING.
         elif name == "MULTI" and is_valid:
@@ -289,9 +289,12 @@ class RedisSession:
 
     def _listen(self, request: bytes = b"") -> None:
         self._output += self._subscriptions.deliver(self._messages(request))
-        self._keyspace.listeners.pop(self._messages, None)
+        self._keyspace.listeners.pop(self._hear_expiry, None)
         if self._subscriptions.has_events:
-            self._keyspace.listeners[self._messages] = None
+            self._keyspace.listeners[self._hear_expiry] = None
+
+    def _hear_expiry(self) -> None:
+        self._output += self._subscriptions.deliver([*filter(is_expiry, self._messages())])
 
     def advance(self) -> bytes:
         """See `ServerSession`."""
@@ -326,7 +329,7 @@ class RedisSession:
 
     def close(self) -> None:
         """See `ServerSession`."""
-        self._keyspace.listeners.pop(self._messages, None)
+        self._keyspace.listeners.pop(self._hear_expiry, None)
         if self._blocked or self._subscriptions:  # Or it might yet be given an element.
             with suppress(OSError, ReplyError):
                 self._keyspace.monitor.call("CLIENT", "KILL", "ID", self._id)

@@ -82,14 +82,11 @@ class Translator:
         info = self._keyspace.describe(command.name)
         if not info.accepts(len(command.words)):
             return Translation(command.payload)
-        if command.name in scripts.UNCONTROLLED:
-            request.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(command.name),)
+        self._keyspace.judge(command, request)
         if (special := self._program(command, request) or self._special(command, request)) is None:
             is_admin = b"admin" in info.flags and command.name not in _HARMLESS_ADMINISTRATION
             if is_admin or command.name in _REFUSED or command.name.endswith("SUBSCRIBE"):
                 raise refusal(command.name if command is request else f"{command.name} in MULTI")
-            if b"nondeterministic_output" in info.flags and not request.omissions:
-                request.omissions += (OmissionKind.SERVER_VALUE.of(command.name),)
         return special or Translation(command.payload)
 
     def _program(self, command: Command, request: Command) -> Translation | None:
@@ -99,14 +96,18 @@ class Translator:
                 return _answered(self._programs.answer(command))
             if not name.startswith(("EVAL", "FCALL")):
                 return None
-            _, called, keys, *rest = command.words
+            verb, called, keys, *rest = command.words
             if keys.isdigit() and int(keys) > len(rest):
                 return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
             if name.startswith("FCALL"):
-                rest.append(called)
-            script = self._programs.script(command, request)
-            rest.append(self._context(script))
-            return self._in_lua(scripts.wrapped(script), [keys, *rest], command, request)
+                called, text = self._programs.function(called, request)
+            else:
+                text = self._programs.script(command, request)
+                verb = b"EVALSHA_RO" if name.endswith("_RO") else b"EVALSHA"
+                called = self._keyspace.load(scripts.wrapped(text))
+            if not request.is_urgent:
+                request.omissions += (OmissionKind.UNDIVIDED_SCRIPT.of(name),)
+            return self._in_lua([verb, called, keys, *rest], text, command, request)
         except ReplyError as error:
             return _answered(error.frame)
 
@@ -118,7 +119,10 @@ class Translator:
             case "SELECT" | "MOVE" | "COPY", _:
                 return self._with_database(command)
             case "CONFIG SET", [_, b"notify-keyspace-events", events]:
-                frame = _replaced(command, -1, events + self._keyspace.borrow_events())
+                try:
+                    frame = _replaced(command, -1, events + self._keyspace.borrow_events())
+                except ReplyError as error:  # as on a managed server
+                    return _answered(error.frame)
                 return Translation(frame, partial(self._keyspace.note_events, events))
             case "XREADGROUP", _:  # It may block, which it cannot in Lua.
                 adopt = partial(self._adopt_deliveries, self.number, command, request)
@@ -127,7 +131,8 @@ class Translator:
             return None
         if len(words) > _MOST_WORDS:
             raise Unschedulable(f"it gives {command.name} over {_MOST_WORDS} arguments; use fewer")
-        return self._in_lua(script, [b"0", *words, self._context(words[0])], command, request)
+        call = [b"EVALSHA", self._keyspace.load(script), b"0", *words]
+        return self._in_lua(call, words[0], command, request)
 
     def _with_database(self, command: Command) -> Translation | None:
         index = command.option(b"DB", 3) if command.name == "COPY" else -1
@@ -135,18 +140,15 @@ class Translator:
             return None
         number = int(command.words[index])
         try:
-            frame = _replaced(command, index, self._keyspace.lease(number))
+            self._keyspace.lease(number)
         except ReplyError as error:
             return _answered(error.frame)
         if command.name == "SELECT":
             self.number = number
-        return Translation(frame)
-
-    def _context(self, text: bytes) -> bytes:
-        return self._keyspace.context(self.number, draws=bool(_CHANCE.search(text))).encode()
+        return None
 
     def _in_lua(
-        self, script: bytes, arguments: list[bytes], command: Command, request: Command
+        self, call: list[bytes], text: bytes, command: Command, request: Command
     ) -> Translation:
         keyspace = self._keyspace
         number = self.number
@@ -157,8 +159,8 @@ class Translator:
                 return reply or b"$-1\r\n"
             return _in_version_3(command.name, reply or b"_\r\n")
 
-        verb = "EVALSHA_RO" if command.name.endswith("_RO") else "EVALSHA"
-        return Translation(resp.encode(verb, keyspace.load(script), *arguments), finish)
+        context = keyspace.context(number, draws=bool(_CHANCE.search(text)))
+        return Translation(resp.encode(*call, context), finish)
 
     def _adopt_deliveries(
         self, number: int, command: Command, request: Command, reply: bytes
@@ -170,10 +172,12 @@ class Translator:
 
 
 def _in_version_3(name: str, reply: bytes) -> bytes:
-    """Sets and maps leave Lua as lists, since its tables would lose their order."""
+    """Replies leave Lua as in version 2, since its tables would lose their order."""
     if reply.startswith(b"*") and name in _SETS:
         return b"~" + reply[1:]
     if reply.startswith(b"*") and name == "HGETALL":
         header, _, cells = reply.partition(b"\r\n")
         return b"%%%d\r\n%b" % (int(header[1:]) // 2, cells)
+    if name == "INCREX":
+        return re.sub(rb"(?m)^\$\d+\r\n", b",", reply)
     return reply

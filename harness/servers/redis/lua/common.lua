@@ -16,7 +16,7 @@ local function failed(reply) return type(reply) == 'table' and reply.err end
 -- Words that are no integers, or absurdly large, are left for the server to judge.
 local function integer(word)
   local number = word and word:match('^-?%d+$') and tonumber(word)
-  return number and math.abs(number) < SHIFT and number
+  return number and math.abs(number) < 2^53 and number
 end
 
 local function option(words, name, first, step)

@@ -2,10 +2,13 @@
 
 local units = {ex = {1000, run.now}, px = {1, run.now}, exat = {1000, 0}, pxat = {1, 0}}
 
-local function deadline(unit, amount)
+local function is_shifted(stored) return stored >= SHIFT and stored < 2^53 end
+
+local function deadline(key, unit, amount)
   local date = units[unit][1] * amount + units[unit][2]
   if date <= run.now then return '1' end
-  note('deadline', date)
+  if not is_shifted(date + SHIFT) then return digits(date) end
+  note('deadline', key, date + SHIFT)
   return digits(date + SHIFT)
 end
 
@@ -15,10 +18,11 @@ local function with_options(first)
     for at = first, #words - 1 do
       local unit = words[at]:lower()
       local amount = integer(words[at + 1])
+      if at > first and words[at - 1]:lower():match('^ifd?[en][qe]$') then unit = 'a value' end
       if units[unit] and amount and amount > 0 and unit == (chosen or unit) then
         chosen = unit
         words[at] = 'pxat'
-        words[at + 1] = deadline(unit, amount)
+        words[at + 1] = deadline(words[2], unit, amount)
       elseif units[unit] and chosen then
         return {err = 'ERR syntax error'}
       end
@@ -31,7 +35,7 @@ local function setting(unit)
   return function(words)
     local amount = integer(words[3])
     if #words ~= 4 or not amount or amount <= 0 then return pass(words) end
-    return try('set', words[2], words[4], 'pxat', deadline(unit, amount))
+    return try('set', words[2], words[4], 'pxat', deadline(words[2], unit, amount))
   end
 end
 
@@ -39,7 +43,12 @@ local function expiring(unit)
   return function(words)
     local amount = integer(words[3])
     if not amount then return pass(words) end
-    return try('pexpireat', words[2], deadline(unit, amount), unpack(words, 4))
+    local stored = words[4] and call('pexpiretime', words[2]) or 0
+    if stored > 0 and not is_shifted(stored) then -- GT and LT must compare real times.
+      note('read', stored)
+      return pass(words)
+    end
+    return try('pexpireat', words[2], deadline(words[2], unit, amount), unpack(words, 4))
   end
 end
 
@@ -47,10 +56,8 @@ local function reading(unit)
   return function(words)
     local stored = try('pexpiretime', unpack(words, 2))
     if failed(stored) or stored < 0 then return pass(words) end
-    if stored < SHIFT then
-      note('uncontrolled', 'an expiry that was set outside the run')
-      return pass(words)
-    end
+    note('read', stored)
+    if not is_shifted(stored) then return pass(words) end
     return math.floor((stored - SHIFT - units[unit][2]) / units[unit][1] + 0.5)
   end
 end
@@ -62,7 +69,10 @@ function handlers.set(words)
   return reply
 end
 
+function handlers.msetex(words) return with_options(3 + 2 * (integer(words[2]) or 0))(words) end
+
 handlers.getex = with_options(3)
+handlers.increx = with_options(3)
 handlers.setex = setting('ex')
 handlers.psetex = setting('px')
 handlers.expire = expiring('ex')
@@ -78,7 +88,7 @@ function handlers.restore(words)
   local amount = integer(words[3])
   if amount and amount > 0 then
     words[#words + 1] = 'absttl'
-    words[3] = deadline(option(words, 'absttl', 5) and 'pxat' or 'px', amount)
+    words[3] = deadline(words[2], option(words, 'absttl', 5) and 'pxat' or 'px', amount)
   end
   return pass(words)
 end

@@ -27,24 +27,36 @@ function handlers.hvals(words)
   return values
 end
 
--- A cursor is a position. As in the server, a page is cut before it is filtered.
+function handlers.sort(words)
+  if option(words, 'by', 3) and is_hashed(words[2]) then note('uncontrolled', 'SORT BY of a set') end
+  return pass(words)
+end
+
+handlers.sort_ro = handlers.sort
+
+-- A cursor is a position. As in the server, a page is cut before it is filtered. Each page reads
+-- all elements, so a large collection has ten pages: COUNT is only a hint.
 local function scanning(cursor, width)
+  local function all(words, last)
+    local whole = {unpack(words, 1, last)}
+    whole[cursor] = '0'
+    whole[last + 1] = 'count'
+    whole[last + 2] = '1000000000'
+    return pass(whole)[2]
+  end
   return function(words)
     local reply = pass(words)
     local encoding = cursor == 2 and 'hashtable' or try('object', 'encoding', words[2])
     if failed(reply) or (encoding ~= 'hashtable' and encoding ~= 'skiplist') then return reply end
     local from = tonumber(words[cursor])
     local count = tonumber(words[option(words, 'count', cursor + 1, 2)] or 10)
-    words[cursor] = '0'
-    table.insert(words, 'count')
-    table.insert(words, '1000000000')
-    local unfiltered = {unpack(words, 1, cursor)}
-    table.insert(unfiltered, 'count')
-    table.insert(unfiltered, '1000000000')
-    local following = ordered(pass(unfiltered)[2], width, from)[count * width + 1]
+    local cells = all(words, cursor)
+    if #cells > 500 * width then count = math.max(count, math.ceil(#cells / width / 10)) end
+    local following = ordered(cells, width, from)[count * width + 1]
     local to = following and position(following)
-    local shown = option(words, 'novalues', cursor + 1, 2) and 1 or width
-    return {digits(to or 0), ordered(pass(words)[2], shown, from, to)}
+    if to then note('paged') end
+    local shown = #words % 2 ~= cursor % 2 and 1 or width -- Only NOVALUES has no value.
+    return {digits(to or 0), ordered(all(words, #words), shown, from, to)}
   end
 end
 
@@ -60,6 +72,10 @@ end
 
 local function drawing(removes)
   return function(words)
+    if removes and run.is_heard then -- The event has to be `spop`, and not our `srem`.
+      note('uncontrolled', 'SPOP with keyspace events')
+      return pass(words)
+    end
     local members = handlers.keys({'smembers', words[2]})
     local count = integer(words[3] or '1')
     if #members == 0 or #words > 3 or not count or (removes and count < 0) then

@@ -1,6 +1,9 @@
 -- Channels and databases, of which the server also has those of others.
 
 function handlers.publish(words)
+  if run.prefix ~= '' and (words[2] or ''):match('^__key%a+@') then
+    note('uncontrolled', 'a message on a channel of keyspace events')
+  end
   words[2] = words[2] and run.prefix .. words[2]
   local receivers = pass(words)
   if not failed(receivers) and receivers > 0 then note('published') end
@@ -20,11 +23,13 @@ function handlers.pubsub(words)
   return words[2]:lower():match('channels$') and ordered(reply, 1) or reply
 end
 
-function handlers.flushall()
+function handlers.flushall(words)
+  local reply = try('flushdb', unpack(words, 2))
+  if failed(reply) then return reply end
   note('flushed')
   for _, number in ipairs(run.databases) do -- The selected one is the last.
     call('select', number)
     call('flushdb')
   end
-  return {ok = 'OK'}
+  return reply
 end

@@ -23,7 +23,7 @@ local function restamp(key, group, changed)
   local now = real_now()
   for _, entry in ipairs(try('xpending', key, group, '-', '+', '1000000000')) do
     local id, consumer, idle = unpack(entry)
-    local delivery = changed(now - idle)
+    local delivery = idle >= 0 and changed(now - idle) -- XNACK leaves no time.
     if delivery and call('xrange', key, id, id)[1] then -- A claim drops a deleted entry.
       call('xclaim', key, group, consumer, 0, id, 'time', digits(delivery), 'justid')
     end
@@ -65,7 +65,9 @@ function handlers.xpending(words)
   if words[4]:lower() == 'idle' then words[5] = least_idle(words[5]) end
   local now = real_now()
   local entries = pass(words)
-  for _, entry in ipairs(entries) do entry[3] = math.max(idle_since(now - entry[3]), 0) end
+  for _, entry in ipairs(entries) do
+    if entry[3] >= 0 then entry[3] = math.max(idle_since(now - entry[3]), 0) end
+  end
   return entries
 end
 
@@ -83,27 +85,30 @@ function handlers.xclaim(words)
     local name = words[at]:lower()
     local amount = integer(words[at + 1])
     if amount and (name == 'idle' or name == 'time') then
+      local delivery = stamp(math.max(name == 'idle' and amount or run.now - amount, 0))
+      if delivery == 0 then note('uncontrolled', 'XCLAIM with an idle time of over a day') end
       words[at] = 'time'
-      words[at + 1] = digits(stamp(math.max(name == 'idle' and amount or run.now - amount, 0)))
+      words[at + 1] = digits(delivery)
     end
   end
   return handlers.xautoclaim(words)
 end
 
+-- The number of words of each option that may come before the id.
+local widths = {nomkstream = 1, keepref = 1, delref = 1, acked = 1, maxlen = 2, minid = 2, limit = 2}
+
 function handlers.xadd(words)
-  local at = option(words, '*', 3)
-  for before = 3, (at or 0) - 2 do -- After an explicit id, a star is data.
-    local previous = before > 3 and words[before - 1]:lower()
-    local is_bound = ({maxlen = 1, minid = 1, limit = 1, ['='] = 1, ['~'] = 1})[previous]
-    if words[before]:match('^%d') and not is_bound then return pass(words) end
+  local at = 3
+  while words[at + 1] and widths[words[at]:lower()] do
+    at = at + widths[words[at]:lower()] + (words[at + 1]:match('^[=~]$') and 1 or 0)
   end
-  if not at then return pass(words) end
+  if words[at] ~= '*' then return pass(words) end
   local date = digits(run.now)
   local facts = try('xinfo', 'stream', words[2])
   if not failed(facts) then
     local last = facts[option(facts, 'last-generated-id', 1, 2)]:match('%d+')
     if tonumber(last) > run.now then date = last end
   end
-  words[at - 1] = date .. '-*'
+  words[at] = date .. '-*'
   return pass(words)
 end

@@ -24,10 +24,24 @@ function view.setresp(wanted)
   version = tonumber(wanted)
 end
 
+local noted = {}
+
+-- Tells known.py the name of a command, and each word that may be an option.
+local function note_call(words)
+  local named = {words[1]}
+  for at = 2, #words do
+    if #words[at] < 24 and words[at]:match('^%a[%a-]*$') then named[#named + 1] = words[at] end
+  end
+  local text = table.concat(named, ' ')
+  if not noted[text] then note('called', unpack(named)) end
+  noted[text] = true
+end
+
 function view.pcall(...)
   local words = {...}
   for at = 1, math.max(select('#', ...), 1) do
-    if type(words[at]) == 'number' then words[at] = string.format('%.17g', words[at]) end
+    -- Versions differ in how they write a fraction.
+    if type(words[at]) == 'number' then words[at] = call('echo', words[at]) end
     if type(words[at]) ~= 'string' then return try(...) end
   end
   local name = words[1]:lower()
@@ -36,11 +50,9 @@ function view.pcall(...)
     note('refused', name:upper() .. ' in a script')
     error('refused')
   end
-  for _, title in ipairs({name:upper(), (name .. ' ' .. (words[2] or '')):upper()}) do
-    if UNCONTROLLED[title] then note('uncontrolled', title) end
-  end
+  note_call(words)
   if not handlers[name] then return try(...) end
-  if version == 2 then return handlers[name](words) end
+  if version == 2 or name == 'increx' or name:match('^sort') then return handlers[name](words) end
   redis.setresp(2)
   local reply = handlers[name](words)
   redis.setresp(3)

@@ -14,7 +14,6 @@ import pytest
 from quorate.harness.event_loop.schedule import LATE, Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser, here
 from quorate.harness.outside import recording
-from quorate.harness.servers.redis.scripts import may_keep_state
 from quorate.support.omissions import OmissionKind
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
@@ -211,7 +210,7 @@ def test_order_is_the_same_on_another_server(run, redis_server):
         found.append(client.hvals("hash"))
         client.mset(dict.fromkeys(names, 1))
         assert sum(client.delete(key) for key in client.scan_iter("name*")) == 30
-        assert omitted() == {OmissionKind.SERVER_ORDER}
+        assert omitted() == {OmissionKind.SERVER_ORDER, OmissionKind.UNREPEATED_SCAN}
         client.eval("redis.call('hrandfield', 'hash')", 0)
         assert "HRANDFIELD" in str(requests()[-1].omissions)
         client.flushall()
@@ -283,7 +282,7 @@ def test_a_script_has_to_be_loaded(run, request, reloads):
     if not reloads:
         run(lambda client: client.script_load(text))
         inherited = run(lambda client: client.evalsha(digest, 0) and omitted())
-        assert inherited == {OmissionKind.EARLIER_RUN}
+        assert inherited == {OmissionKind.EARLIER_RUN, OmissionKind.UNDIVIDED_SCRIPT}
 
 
 def test_the_seed_decides_the_order(redis_database):
@@ -325,24 +324,21 @@ def test_a_message_is_delayed_or_named(redis_database):
 @pytest.mark.parametrize(
     ("code", "expected"),
     [
-        ("local n = 0 local function f() n = n + 1 end", True),
-        ("local function f() if a then end end do local seen = {} end", True),
-        ("local function counter(n) return function() n = n + 1 end end", True),
-        ("local N = 'end' local function f() local t = {} return N == 1 end -- local x", False),
-        ("local f = function(t) table.sort(t, function() end) local u end", False),
+        ("local n = 0 local function f() n = n + 1 return n end", [1, 2]),
+        ("local f do local t = {} f = function() t[#t + 1] = 0 return #t end end", [1, 2]),
+        ("local f = (function(n) return function() n = n + 1 return n end end)(0)", [1, 2]),
+        ("local N = 'end' local function f() local t = {N} return #t end -- local x", [1, 1]),
+        ("local f = function(t) table.sort(t, function() end) local u return 0 end", [0, 0]),
     ],
 )
-def test_state_in_a_library_is_recognized(code, expected):
-    assert may_keep_state(code.encode()) == expected
+def test_state_in_a_library_lasts_for_one_run(run, code, expected):
+    def program(client):
+        client.function_load(f"#!lua name=counter\n{code}\nredis.register_function('count', f)")
+        assert [client.fcall("count", 0) for _ in expected] == expected
+        assert omitted() == {OmissionKind.UNDIVIDED_SCRIPT}
 
-
-def test_state_in_a_library_is_named(run):
-    @run
-    def _(client):
-        counting = "local n = 0 redis.register_function('count', function() n = n + 1 end)"
-        client.function_load(f"#!lua name=counter\n{counting}")
-        client.fcall("count", 0)
-        assert omitted() == {OmissionKind.LIBRARY_STATE}
+    run(program)
+    run(program)
 
 
 def test_polling_without_sleep_sees_an_expiry(redis_database):
@@ -378,7 +374,10 @@ if os.fork():
     assert os.wait()[1] == 0
 else:
     def program():
-        redis.from_url(url).config_set("notify-keyspace-events", "Ex")
+        client = redis.from_url(url)
+        client.config_set("notify-keyspace-events", "Ex")
+        client.set("left", 1, ex=5000)
+        client.function_load("#!lua name=left\\nredis.register_function('f', function() end)")
         os._exit(0)
     with intercepting():
         scheduled(program)
@@ -399,6 +398,9 @@ def test_the_setting_for_events_is_restored(redis_server, is_killed):
         if is_killed:
             command = [sys.executable, "-P", "-c", KILLED_RUN]
             subprocess.run(command, input=redis_server, text=True, check=True, timeout=200)
+            assert 4000 < plain.ttl("left") <= 5001
+            assert "quorate" not in str(plain.function_list())
+            plain.delete("left")
         else:
             scheduled(program)
         assert plain.config_get(name) == {name: "lK"}

@@ -1,17 +1,22 @@
 """The relay against plain connections to a real server."""
 
+import asyncio
+import functools
 import itertools
 import time
 from contextlib import ExitStack
 from random import Random
-from urllib.parse import urlsplit
 
 import pytest
 
 from quorate.harness.servers.redis import resp
 from quorate.tests.depth import by_depth, sample
 from quorate.tests.harness.servers.fixtures import scheduled
+from quorate.tests.harness.servers.newest import RELEASES, redis_of
+from quorate.tests.harness.servers.redis_protocol import generated
+from quorate.tests.harness.servers.redis_protocol.generated import connect
 
+redis = pytest.importorskip("redis")
 pytestmark = pytest.mark.usefixtures("intercepted")
 
 TICK = 1000  # seconds, so that real time is rounded away
@@ -25,13 +30,6 @@ sadd K m|smembers K|spop K|spop K 2|srandmember K -2|sunion K K|sscan K 0|keys a
 hset K f 1|hgetall K|hvals K|xadd K 1-* * *|xpending K g - + 1|publish K 1|expire K 0 gt
 """
 SCRIPTS = "return redis.pcall(unpack(ARGV))", "redis.setresp(3) return redis.pcall(unpack(ARGV))"
-
-
-def connect(url, version=2):
-    parts = urlsplit(url)
-    client = resp.RedisClient((parts.hostname, parts.port))
-    client.call("HELLO", version, "AUTH", "default", parts.password)
-    return client
 
 
 def ask(client, *words):
@@ -69,7 +67,9 @@ def play(client, seed, wait):
 
 
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
-def test_virtual_time_is_like_bringing_deadlines_forward(redis_server, redis_database, seed):
+@pytest.mark.parametrize("release", RELEASES)
+def test_virtual_time_is_like_bringing_deadlines_forward(redis_database, release, seed):
+    redis_server = redis_of(release)
     version = 2 + seed % 2
 
     def bring_forward(seconds):
@@ -78,7 +78,8 @@ def test_virtual_time_is_like_bringing_deadlines_forward(redis_server, redis_dat
                 plain.call("PEXPIREAT", key, deadline - seconds * 1000)
 
     def relayed():
-        with connect(redis_database, version) as client:
+        url = redis_database if release == "installed" else redis_server
+        with connect(url, version) as client:
             return play(client, seed, time.sleep)
 
     with connect(redis_server, version) as plain:
@@ -111,3 +112,73 @@ def test_two_clients_in_every_order(redis_server, redis_database, pair):
         return found
 
     assert scheduled(lambda: answers(redis_database)) == answers(redis_server)
+
+
+MANAGED = "on >secret ~* &* +@all -@admin +client|list +client|unblock +client|kill"
+LIBRARY = """#!lua name=twin
+redis.register_function('any', function(keys, words) return redis.pcall(unpack(words)) end)"""
+WAYS = [[], [], "MULTI", ["FCALL", "any", 0], *(["EVAL", script, 0] for script in SCRIPTS)]
+
+
+@functools.cache
+def prepared(release):
+    """A server's grammar, and its URL for each user."""
+    url = redis_of(release, "twin")
+    with connect(url) as client:
+        client.call("CONFIG", "SET", "hz", 500)  # It looks at timeouts so many times a second.
+        client.call("ACL", "SETUSER", "managed", *MANAGED.split())
+        client.call("FUNCTION", "LOAD", LIBRARY)
+        managed = f"redis://managed:secret@{url.partition('@')[2]}"
+        return generated.documents(client), {"default": url, "managed": managed}
+
+
+def sent(client, way, words):
+    """A pipeline with one command. Answers are left as the driver's parser gives them."""
+    client.response_callbacks.clear()
+    pipeline = client.pipeline(transaction=way == "MULTI")
+    return pipeline.execute_command(*([] if way == "MULTI" else way), *words)
+
+
+def blocking_answers(url, steps, **options):
+    answers = []
+    with redis.from_url(url, **options) as client:
+        for way, words in steps:
+            try:
+                answers += sent(client, way, words).execute(raise_on_error=False)
+            except redis.ResponseError as error:
+                answers.append(error)
+    return answers
+
+
+async def async_answers(url, steps, **options):
+    answers = []
+    async with redis.asyncio.from_url(url, **options) as client:
+        for way, words in steps:
+            try:
+                answers += await sent(client, way, words).execute(raise_on_error=False)
+            except redis.ResponseError as error:
+                answers.append(error)
+    return answers
+
+
+@pytest.mark.parametrize("round_", range(by_depth(1, 12)))
+@pytest.mark.parametrize("user", ["default", "managed"])
+@pytest.mark.parametrize("protocol", [2, 3])
+@pytest.mark.parametrize("driver", ["blocking", "async"])
+@pytest.mark.parametrize("release", RELEASES)
+def test_generated_commands_get_the_servers_answers(release, driver, protocol, user, round_):
+    grammar, urls = prepared(release)
+    seed = f"{driver} {protocol} {user} {round_}"
+    chance = Random(seed)
+    commands = generated.Commands(grammar, seed).sequence(120)
+    steps = [([], ["FLUSHDB"]), *((chance.choice(WAYS), words) for words in commands)]
+    play = blocking_answers if driver == "blocking" else async_answers
+    program = functools.partial(play, urls[user], steps, protocol=protocol)
+
+    plain = program() if driver == "blocking" else asyncio.run(program())
+    relayed = scheduled(program)
+
+    assert sum(isinstance(answer, Exception) for answer in plain) < len(steps) / 2
+    for (way, words), expected, found in zip(steps, plain, relayed, strict=True):
+        expected = generated.comparable(words, expected)
+        assert generated.comparable(words, found) == expected, (way, words)
