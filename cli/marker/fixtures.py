@@ -1,21 +1,22 @@
 """Divides a test's fixtures between pytest's process and the runs.
 
 A fixture of a wider scope is set up once, as always, and the runs inherit it. One that belongs to
-an event loop cannot be inherited, so each run sets it up like those of the function.
+an event loop cannot be inherited, so each run sets it up like those of the function. If a run asks
+for a wider fixture by `getfixturevalue`, pytest's process sets it up, and the search begins anew.
 """
 
 from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import pytest
 
 
-def set_up_shared(item: Any) -> None:
-    """Set up the fixtures that the runs inherit."""
+def set_up_shared(item: Any, names: Iterable[str]) -> None:
+    """Set up those of some fixtures that the runs inherit."""
     done: set[str] = set()
 
     def set_up(name: str) -> None:
@@ -27,8 +28,13 @@ def set_up_shared(item: Any) -> None:
                 if not _has_loop(item, name, set()):
                     item._request.getfixturevalue(name)
 
-    for name in list(item.fixturenames):
+    for name in list(names):
         set_up(name)
+
+
+def can_be_shared(item: Any, fixture: Any) -> bool:
+    """True for a wider fixture that is not known to belong to an event loop."""
+    return fixture.scope != "function" and not _has_loop(item, fixture.argname, set())
 
 
 def forget_loops(item: Any) -> None:

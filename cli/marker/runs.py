@@ -14,7 +14,7 @@ import pickle
 import shutil
 import sys
 import warnings
-from collections.abc import Awaitable, Callable, Generator, Iterator
+from collections.abc import Awaitable, Callable, Collection, Generator, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -28,8 +28,9 @@ from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import CANCEL
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted, here
 
+from .django_databases import ACCESS, SET_UP
 from .driver import Driver, has_driver
-from .fixtures import forget_loops
+from .fixtures import can_be_shared, forget_loops
 from .kinds import is_async
 from .sharing import SharedState
 
@@ -57,7 +58,9 @@ class RunOutcome:
 class TestProgram:
     """The program of a test's search. It is made in pytest's process, and called in a worker."""
 
-    def __init__(self, item: Any, *, is_marked: bool) -> None:
+    def __init__(self, item: Any, *, is_marked: bool, offered: Collection[str] = ()) -> None:
+        """Pytest's process has already tried to set up the fixtures that were `offered`."""
+        self._offered = offered
         self._item = item
         self._config = item.config
         self._is_marked = is_marked
@@ -72,6 +75,8 @@ class TestProgram:
         self._kept = list[object]()
         self.changed = multiprocessing.RawArray("c", _NAME)
         """The name of a wider fixture that any run has changed. All processes share it."""
+        self.wanted = multiprocessing.RawArray("c", _NAME)
+        """Likewise, the name of a wider fixture that a run has asked for, and did not inherit."""
 
     def __call__(self) -> Awaitable[None]:
         """Run the test. Nothing is left to await."""
@@ -174,6 +179,16 @@ class TestProgram:
             self._outcome.warned.append(
                 (str(warning.message), category, warning.filename, warning.lineno)
             )
+
+    @pytest.hookimpl(wrapper=True, tryfirst=True)
+    def pytest_fixture_setup(self, fixturedef: Any) -> Generator[None, object, object]:
+        """End the run if it is about to set up a fixture that all runs should inherit."""
+        is_django = fixturedef.argname == ACCESS  # An earlier test may have made the databases.
+        name = SET_UP if is_django else fixturedef.argname
+        if name not in self._offered and (is_django or can_be_shared(self._item, fixturedef)):
+            self.wanted.value = name.encode()[:_NAME]
+            self._loop.scheduler.escape(f"it needs the fixture {name}")
+        return (yield)
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)
     def pytest_runtest_teardown(self) -> Generator[None]:

@@ -6,6 +6,7 @@ import os
 import re
 import warnings
 from collections.abc import Iterable
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Any
 
@@ -27,6 +28,7 @@ from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 
 from ..plugin import doubt_properties, from_root
 from . import kinds
+from .django_databases import SET_UP, copied_databases, uses_database
 from .driver import has_driver
 from .fixtures import set_up_shared
 from .runs import RunOutcome, TestProgram
@@ -62,6 +64,8 @@ class InterleavedTest:
         """True if the run without delays has changed a wider fixture."""
         self._is_only_for_fixtures = False
         """True if the plain run serves only the teardowns of wider fixtures."""
+        self._offered: list[str] = []
+        """The fixtures that pytest's process has set up if the runs can inherit them."""
         self._runner = item.config.pluginmanager.get_plugin("runner")
 
     def run(self, nextitem: pytest.Item | None) -> None:
@@ -102,7 +106,8 @@ class InterleavedTest:
         item = self._item
         if not getattr(item, "_request", True):
             item._initrequest()
-        item.setup = lambda: set_up_shared(item)
+        self._offered = [*item.fixturenames, *([SET_UP] if uses_database(item) else ())]
+        item.setup = lambda: set_up_shared(item, self._offered)
         item.teardown = lambda: None
         try:
             reports = [self._runner.call_and_report(item, "setup", log=False)]
@@ -169,10 +174,7 @@ class InterleavedTest:
         """Search. Fails with a message unless the reports of a run tell the result."""
         try:
             options = self._options()
-            program = TestProgram(self._item, is_marked=bool(self._mark))
-            judged = judge_schedules(
-                program, assumption_of=lambda found: _outcome(found).assumption, **options
-            )
+            program, judged = self._searched(options)
             text = self._reported(judged, is_saved="schedule" in options)
             is_clean = judged.kind == NOTHING
             if is_clean and not self._has_changed and (name := program.changed.value):
@@ -181,6 +183,30 @@ class InterleavedTest:
             text = str(error)
         if text:
             pytest.fail(plain(text), pytrace=False)
+
+    def _searched(self, options: dict[str, Any]) -> tuple[TestProgram, ScheduleJudgement]:
+        """Search, and begin anew whenever a run has asked for a further wider fixture."""
+        while True:
+            program = TestProgram(self._item, is_marked=bool(self._mark), offered=self._offered)
+            has_django = SET_UP in self._offered
+            with copied_databases(self._item.nodeid) if has_django else nullcontext():
+                judged = judge_schedules(
+                    program, assumption_of=lambda found: _outcome(found).assumption, **options
+                )
+            wanted = program.wanted.value.decode(errors="ignore")
+            if not wanted or wanted in self._offered or INTERRUPTION in judged.found.omissions:
+                return program, judged
+            self._offer(wanted)
+
+    def _offer(self, fixture: str) -> None:
+        """Set up a fixture for the runs. pytest keeps its error, and raises it in each of them."""
+        self._offered.append(fixture)
+        capture = self._config.pluginmanager.get_plugin("capturemanager")
+        with (
+            capture.item_capture("setup", self._item) if capture else nullcontext(),
+            suppress(Exception, pytest.skip.Exception, pytest.fail.Exception),
+        ):
+            set_up_shared(self._item, [fixture])
 
     def _reported(self, judged: ScheduleJudgement, *, is_saved: bool) -> str:
         """Take the reports of the deciding run. Return a message if they do not show a failure."""

@@ -72,6 +72,8 @@ class PostgresProvider:
             claim = kept(claimed, self._cluster.url(self._cluster.database))
         self._cluster.claim = claim
         self._name = f"{claim}_{hashlib.sha256(key.encode()).hexdigest()[:12]}"
+        self._served = self._name
+        """The database that programs ask for."""
         self._template = f"{self._name}_template"
         self._last_copy = 0
         self.url = self._cluster.url(self._name, driver)
@@ -90,10 +92,13 @@ class PostgresProvider:
                 draft = saved.with_suffix(".new")
                 draft.write_bytes(pickle.dumps(facts))
                 draft.rename(saved)
-        self._facts = pickle.loads(saved.read_bytes())
-        self._accepted_marks = self._facts.marks
-        own_schemas[self._name] = self._facts.stored_sql()
-        known_servers[cluster.address] = PostgresServer
+        self._adopt(pickle.loads(saved.read_bytes()))
+
+    def _adopt(self, facts: _TemplateFacts) -> None:
+        self._facts = facts
+        self._accepted_marks = facts.marks
+        own_schemas[self._served] = facts.stored_sql()
+        known_servers[self._cluster.address] = PostgresServer
 
     @contextmanager
     def _blaming_server(self) -> Iterator[None]:
@@ -127,8 +132,8 @@ class PostgresProvider:
         return _TemplateFacts(plan, marks, stored_sql, properties, is_superuser)
 
     def serves(self, asked: Database) -> bool:
-        """See `Provider`. The name is random, so it is enough however the host is spelt."""
-        return asked.name == self._name
+        """See `Provider`. The name is enough, since a host can be spelt in many ways."""
+        return asked.name == self._served
 
     def is_written(self) -> bool:
         """See `Provider`."""

@@ -99,7 +99,7 @@ class Migration:
                 f"{name} has left the database empty: it has to use the URL that it gets, "
                 "and to commit"
             )
-        _close_pools(backend.login.database)
+        close_pools(backend.login.database)
 
     def _call(self, url: str, name: str) -> None:
         """Explain a failure that only a second call meets. All processes see the file."""
@@ -266,7 +266,7 @@ async def _awaited(result: Awaitable[object]) -> None:
     await result
 
 
-def _close_pools(database: str) -> None:
+def close_pools(database: str) -> None:
     """Have Django and SQLAlchemy connect anew: a database with connections cannot be copied."""
     if django := sys.modules.get("django.db"):
         has_settings = sys.modules["django.conf"].settings.configured

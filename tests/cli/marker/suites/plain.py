@@ -146,3 +146,24 @@ def test_unsynced_file_in_tmp_path_failed(tmp_path):
 @pytest.mark.interleave(faults=["crash=count_up"], schedules=8, workers=1, time_limit=600)
 def test_synced_file_in_tmp_path_passed(tmp_path):
     durable.count_up(tmp_path, [], "")
+
+
+@pytest.fixture(scope="session")
+def migrated():
+    Path("migrated").mkdir()
+
+
+@pytest.fixture(scope="module")
+def absent():
+    Path("asked").mkdir()
+    pytest.skip("there is no server")
+
+
+@pytest.mark.interleave(schedules=3, workers=1, time_limit=600)
+async def test_wider_fixture_by_name_passed(request):
+    request.getfixturevalue("migrated")
+
+
+@pytest.mark.interleave(schedules=3, workers=1, time_limit=600)
+async def test_wider_fixture_by_name_skipped(request):
+    request.getfixturevalue("absent")
