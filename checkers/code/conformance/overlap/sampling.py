@@ -13,7 +13,7 @@ from functools import cache, cached_property
 from itertools import islice, permutations, product, zip_longest
 from operator import ne
 from random import Random
-from typing import Any, NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar
 
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
@@ -57,15 +57,15 @@ class OverlapSampler:
 
     def __init__(self, states: SampledStates, seed: int, *, concurrent: bool = False) -> None:
         self._states = states
-        self._seed = seed
         self._chance = Random(seed)
+        self._mark = self._chance.getstate()
         self._concurrent = concurrent
         self._numbers: dict[Hashable, int] = {}
         self._crowded = cache(self._crowded_variables)
 
     def rewind(self) -> None:
         """Have the same calls give the same cases again. Steps are not paired a second time."""
-        self._chance.seed(self._seed)
+        self._chance.setstate(self._mark)
 
     def _some(self, items: Iterable[T], most: int = _WIDTH) -> list[T]:
         found = list(items)
@@ -97,21 +97,20 @@ class OverlapSampler:
         If that other step lets time pass, a third may follow it, on which the time has an effect.
         Those are left out whose first step is of a kind that is, by then, in `without`.
         """
-        tiers, chance = self._tiers
-        self._chance.setstate(chance)
-        first, second, third = map(iter, tiers)
+        first, second, third = map(iter, self._tiers)
         for some in zip_longest(*[first] * 5, *[second] * 2, third):
             yield from (self._followed(x) for x in some if x and x.kinds[0] not in without)
 
     @cached_property
-    def _tiers(self) -> tuple[list[list[_Choice]], tuple[Any, ...]]:
-        """The pairs of each rank, and the state of the generator once they are in order."""
+    def _tiers(self) -> list[list[_Choice]]:
+        """The pairs of each rank, in order."""
         tiers: list[dict[Hashable, list[tuple[Hashable, _Choice]]]] = [{}, {}, {}]
         for tier, choice in sorted(islice(self._pairs(), _PAIRS), key=lambda entry: entry[1].state):
             actions = tuple(label.action for lane in choice.lanes for label in lane)
             tiers[tier].setdefault(actions, []).append((choice.kinds, choice))
         mixed = [[spread(some, self._chance) for some in tier.values()] for tier in tiers]
-        return [list(in_turn(tier)) for tier in mixed], self._chance.getstate()
+        self._mark = self._chance.getstate()  # These draws are not made again after a `rewind`.
+        return [list(in_turn(tier)) for tier in mixed]
 
     def ranked_pairs(self, most: int, sways: Sways) -> list[tuple[float, OverlapCase]]:
         """The most promising pairs, each with its factor: see `priorities`."""
