@@ -19,6 +19,7 @@ from quorate.api.judging.implementations import TypedJobResult
 from quorate.api.judging.specs import SpecCheckJob, judge
 from quorate.api.progress import ProgressCallback
 from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
+from quorate.api.running.conform import ConformRequest
 from quorate.api.running.engines import CheckLimits
 from quorate.api.running.results import CheckReport
 from quorate.checkers.code.conformance import Conformance
@@ -107,11 +108,15 @@ def checked(
     return result
 
 
-def _project_time(spec: type[Spec] | str, *, is_sized: bool) -> float | None:
-    """A test has no limit but `code_time`. A campaign without a given size finds that by itself."""
-    if not (seconds := code_time_of(arguments.model_of(spec))):
-        return math.inf
-    return seconds if is_sized else None
+def _under_code_time(spec: type[Spec] | str, doubted: Doubted) -> tuple[float, Doubted]:
+    """Return the limit of a test that gives none, and a `doubted` whose advice is about that.
+
+    It has no limit but the project's `code_time`, also on an instance that it names.
+    """
+    with library_call():
+        seconds = code_time_of(arguments.model_of(spec))
+    advised = ConformRequest("", code_time=seconds).advised
+    return seconds or math.inf, lambda omissions: doubted(advised(omissions))
 
 
 def conformed(
@@ -136,7 +141,7 @@ def conformed(
     differs, or not all was driven; UsageError, SpecErrors.
     """
     if time_limit is None:
-        time_limit = _project_time(spec, is_sized=bool(instance or parameters or runs))
+        time_limit, doubted = _under_code_time(spec, doubted)
     result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
         spec,
         parameters,

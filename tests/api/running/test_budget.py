@@ -8,9 +8,12 @@ from pathlib import Path
 import pytest
 
 from quorate import api
+from quorate.api.catalog.objects import held_modules
 from quorate.checkers.code.conformance import campaign, larger
 from quorate.cli import plugin
+from quorate.language import Spec
 from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
 from quorate.tests.api.running.test_campaign import STORE, conform, put
 
 pytestmark = pytest.mark.usefixtures("quorate")
@@ -62,6 +65,39 @@ def test_a_fixture_has_no_limit_without_code_time(check_code, limits):
     put("clearing")
     check_code("shelf")
     assert limits() == ["None"]
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkeypatch):
+    put("clearing", settings="code_time = 777")
+    monkeypatch.setattr("quorate.api.running.conform.STATES", 1)
+    check_code("shelf")
+    assert limits() == ["777"]
+
+
+@pytest.mark.filterwarnings("ignore:.*were not compared")
+@pytest.mark.parametrize(
+    ("given", "advice"), [(None, "raise `code_time`"), (888, "give a higher --time-limit")]
+)
+def test_a_fixture_advises_the_setting_that_has_applied(
+    check_code, limits, monkeypatch, given, advice
+):
+    put("clearing", settings="code_time = 777")
+    doubts = []
+    monkeypatch.setattr(plugin, "_record", lambda _, omissions: doubts.extend(omissions))
+    check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
+    (late,) = (doubt for doubt in doubts if doubt.kind is OmissionKind.UNTESTED_WORK)
+    assert late.remedy.startswith(advice)
+
+
+def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code):
+    class Empty(Spec):
+        count: int = 0
+
+    before = held_modules()
+    with pytest.raises(pytest.fail.Exception, match="implementation"):
+        check_code(Empty)
+    assert held_modules() == before
 
 
 @pytest.mark.parametrize(
