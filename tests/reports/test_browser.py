@@ -311,16 +311,21 @@ def test_a_compressed_page_shows_the_same(page: Any, address: str, packed_addres
         page.keyboard.press("End")
         assert shown(page) == "6 restart_node(participant1)"
         texts.append(page.locator("#commit").text_content())
+        expect(page.get_by_text("This report is large")).to_have_count(0)
     assert texts[0] == texts[1]
 
 
-def test_a_compressed_page_says_that_it_needs_scripts(browser: Any, packed_address: str) -> None:
-    context = browser.new_context(java_script_enabled=False)
+@pytest.mark.parametrize("has_scripts", [False, True], ids=["no scripts", "old browser"])
+def test_a_compressed_page_says_that_it_needs_scripts(
+    browser: Any, packed_address: str, has_scripts: bool
+) -> None:
+    context = browser.new_context(java_script_enabled=has_scripts)
+    context.add_init_script("delete window.DecompressionStream")
     tab = context.new_page()
     tab.goto(packed_address)
     text = tab.locator("main").inner_text()
     assert "Nothing wrong was found" in text
-    assert "only a browser that runs scripts shows it" in text
+    assert "only a recent browser that runs scripts shows it" in text
     context.close()
 
 
