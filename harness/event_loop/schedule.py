@@ -54,7 +54,7 @@ class Schedule:
     the real time. `faults` are those that were asked for, as `KIND` or `KIND=FUNCTION`; they say
     which tasks are hosts. With `lines`, every line of the program is a point at which threads can
     change, and the lines of `libraries` count as the program's. If it is `stepwise`, threads take
-    turns by switches instead of delays.
+    turns by switches instead of delays. With `fresh_values`, each run draws other random values.
     """
 
     decisions: tuple[ScheduleDecision, ...] = ()
@@ -66,6 +66,7 @@ class Schedule:
     stepwise: bool = False
     libraries: tuple[str, ...] = ()
     rules: int = RULES
+    fresh_values: bool = False
 
     @classmethod
     def fixed(cls, seed: int = 0) -> Self:
@@ -122,6 +123,8 @@ class Schedule:
             raise ValueError("`seed`, the clocks, `turns` and `kept` must be whole numbers from 0")
         if not (type(made.lines) is type(made.stepwise) is bool):
             raise ValueError("`lines` and `stepwise` must be true or false")
+        if type(made.fresh_values) is not bool:
+            raise ValueError("`fresh_values` must be true or false")
         for decision in decisions:
             if decision.kind not in (LATE, STALL, SWITCH, FORGET, *FAULTS):
                 raise ValueError(f"unknown kind of decision {decision.kind!r}")

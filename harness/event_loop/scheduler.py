@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from functools import cached_property
 from operator import attrgetter
-from random import Random
+from random import Random, SystemRandom
 from typing import Any, NoReturn
 
 from .frames import caller, module_being_imported
@@ -211,6 +211,8 @@ class Scheduler:
         self.now = self.began = float(chooser.schedule.monotonic)
         self.wall = chooser.schedule.wall or math.ceil(time.time())
         self.seed = chooser.schedule.seed
+        if chooser.schedule.fresh_values:
+            self.seed = SystemRandom().getrandbits(62)
         self.ending: AbortReason | None = None
         self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""

@@ -93,14 +93,20 @@ class ScheduledRun:
     """The libraries that have run while there were several threads."""
     untried: tuple[Omission, ...] = ()
     """The other things that its crashes could not do, and the points that it has skipped."""
+    has_drawn: bool = False
+    """True if it has used random values."""
+
+    @property
+    def signature(self) -> str | None:
+        """That of its ending, if it has not ended well."""
+        return self.ending and self.ending.signature
 
     @property
     def course(self) -> tuple[object, ...]:
         """All that a repetition must share."""
         lines = [(row.who, row.file, row.line) for row in self.rows]
-        signature = self.ending and self.ending.signature
         size = (self.digest, self.shape.points)
-        return signature, signature == SPINS or size, self.shape.turns, lines
+        return self.signature, self.signature == SPINS or size, self.shape.turns, lines
 
 
 class _HangDetector:
@@ -178,9 +184,9 @@ def run(
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     loop.usual = usual
-    random.seed(chooser.schedule.seed)
+    random.seed(scheduler.seed)
     is_cut_short = False
-    chance = chooser.schedule.stepwise and random.getstate()
+    chance = random.getstate()
     with ending_within(limit + OVERTIME), ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
@@ -198,12 +204,12 @@ def run(
     durations = tuple(_durations(loop))[:64]
     points = loop.threads.points
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
-    is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
+    has_drawn = "entropy" in vars(scheduler) or random.getstate() != chance
     is_hurried = bool(waiting.stride or alarm.hurried)
     varying = set()
     if scheduler.is_timed or loop.servers.is_used:  # Its keys and its waits may expire.
         varying.add("times")
-    if is_random:
+    if has_drawn and chooser.schedule.stepwise:
         varying.add("random values")
     use = loop.server_faults.use
     ending = _judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried)
@@ -236,6 +242,7 @@ def run(
         has_other_waits=table is not None and table.has_other_waits(),
         is_disconnected=is_disconnected,
         libraries=frozenset(loop.threads.libraries.met),
+        has_drawn=has_drawn,
     )
     with ending_within(max(limit - found.seconds, 0) + OVERTIME):
         loop.close()

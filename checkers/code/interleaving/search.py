@@ -29,15 +29,11 @@ from quorate.harness.event_loop.intercepting import (
 from quorate.harness.event_loop.plain_hosts import host_plain_functions
 from quorate.harness.event_loop.real_sockets import watching_first
 from quorate.harness.event_loop.schedule import (
-    CANCEL,
-    DEATHS,
     FAULTS,
     LOST_ANSWER,
     PARTITION,
     RESET,
-    ZEROS,
     Schedule,
-    crashing_functions,
     duration,
 )
 from quorate.harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
@@ -53,18 +49,18 @@ from quorate.support.system import usable_cores
 
 from .alarm import BLOCKING, BLOCKS, SPINS
 from .alternation import AlternatingSearch, Trial
+from .collisions import FRESH_VALUES, collision, with_fresh_values
 from .coverage import ThreadCoverage
+from .options import require_options
 from .result import Interleaving, SavedSchedule
 from .running import Observation, Program, ScheduledRun, run
 from .shrinking import shrunk
-from .strategies import kills, strategy
+from .strategies import SEEDS, kills, strategy
 
 T = TypeVar("T")
 
 TIME_LIMIT = 10.0
 MAX_DELAY = 120.0
-SEEDS = 1 << 32
-"""The seeds of runs that each seed of a search has."""
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind
@@ -108,7 +104,7 @@ def interleave(
     With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
-    _require(
+    require_options(
         faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
     )
     if preemptions is not None and (type(preemptions) is not int or preemptions < 0):
@@ -154,23 +150,8 @@ def interleave(
     return finished.result()
 
 
-def _require(faults: Sequence[str], **numbers: float | None) -> None:
-    for name, value in numbers.items():
-        if value is not None and not (isinstance(value, int | float) and 0 < value < math.inf):
-            raise UsageError(f"{name} is {value!r}; it has to be a number above 0")
-    for fault in faults:
-        kind, equals, function = str(fault).partition("=")
-        if kind not in FAULTS:
-            raise UsageError(f"unknown fault {kind!r}; allowed: {', '.join(FAULTS)}")
-        if equals and kind not in (CANCEL, PARTITION, LOST_ANSWER, *DEATHS):
-            raise UsageError(f"the fault {kind} takes no function")
-        if (equals or kind in DEATHS) and not all(map(str.isidentifier, function.split("."))):
-            plain = ", or a plain one" if kind in (LOST_ANSWER, *DEATHS) else ""
-            raise UsageError(
-                f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
-            )
-    if ZEROS in faults and not crashing_functions(faults):
-        raise UsageError(f"the fault {ZEROS} needs a loss of power: add crash=FUNCTION")
+class _Collided(Exception):
+    """The search has to begin again, since runs with one seed have disturbed each other."""
 
 
 @dataclass
@@ -394,6 +375,11 @@ class _ScheduleSearch:
         """Search, and describe the outcome."""
         try:
             return self._searched()
+        except _Collided:
+            again = replace(self, patience=math.inf, isolated=False)
+            again.deadline = self.deadline
+            again.shrinking = self.shrinking
+            return again.result()
         except KeyboardInterrupt:
             return self._ended()
 
@@ -402,13 +388,14 @@ class _ScheduleSearch:
         self._count(self.tally, first)
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
-            return self._at_once(first, first.ending)
+            return self._at_once(self._without_collision(first), first.ending)
         self.limit = max(min(self.time_limit / 2, _LONG_RUN), 2, 50 * first.seconds)
         if self.most > 1 and not self.deadline.is_over:
             self._try_reuse()
         start = 1
         failed = self._enumerated()
         while (failed := failed or self._next_failure(start)) is not None:
+            failed = self._without_collision(failed)
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
@@ -421,6 +408,20 @@ class _ScheduleSearch:
             failed = None
             self.tally.coverage = None
         return self._ended()
+
+    def _collision(self, suspect: ScheduledRun) -> ScheduledRun | None:
+        """See `collision`. After one, all runs draw new random values."""
+        if (found := collision(suspect, partial(self._fresh, traced=True))) is not None:
+            self.plain = replace(self.plain, fresh_values=True)
+        return found
+
+    def _without_collision(self, failed: ScheduledRun) -> ScheduledRun:
+        """A failure whose repetition cannot collide. Raises _Collided if it is a collision."""
+        if not _has_raised(failed) or (found := self._collision(failed)) is None:
+            return failed
+        if found.signature == failed.signature:
+            raise _Collided
+        return with_fresh_values(failed)
 
     def _can_enumerate(self) -> bool:
         shape = self.first.shape
@@ -512,6 +513,8 @@ class _ScheduleSearch:
         except (ProcessDied, LimitReached):
             again = ScheduledRun(self.plain)
         self.isolated = again.course != self.first.course
+        if self.isolated and self._collision(self.first) is not None:
+            raise _Collided
         self.first = self.first if self.isolated else again  # its time is without imports
 
     def _next_failure(self, start: int) -> ScheduledRun | None:
@@ -600,7 +603,10 @@ class _ScheduleSearch:
         spin = self.spin
         self.spin = spin if failed.course[0] == SPINS else math.inf  # tracing makes any run slow
         once = self._fresh(failed.schedule, traced=True)
-        if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
+        # In a process of its own, only what a run has left outside can change the exception.
+        is_replaced = self.isolated and _has_raised(failed) and once.signature != failed.signature
+        is_like = self._fails(once) and not is_replaced
+        if is_like and self._fresh(failed.schedule, traced=True).course == once.course:
             return once
         self.spin = spin
         was_endless = failed.ending is not None and failed.ending.kind is AbortKind.ENDLESS
@@ -608,7 +614,8 @@ class _ScheduleSearch:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
             self.spin = max(self.spin, 2 * once.processor_seconds)
             return None
-        if (self.isolated and self.workers == 1) or self.deadline.is_over:
+        is_last_try = (self.isolated and self.workers == 1) or self.deadline.is_over
+        if is_last_try or failed.schedule.fresh_values:
             text = "failed in a way that did not repeat"
             self.tally.omissions[OmissionKind.UNREPEATED_FAILURE.of(text, _text(failed))] += 1
         self.workers = 1 if self.isolated else self.workers
@@ -651,6 +658,8 @@ class _ScheduleSearch:
         kinds = [fault.partition("=")[0] for fault in self.plain.faults]
         faults = {kind: tally.faults[kind] for kind in kinds}
         omissions = _examples(omission for omission, runs in tally.omissions.items() if not runs)
+        if self.plain.fresh_values:
+            omissions.append(FRESH_VALUES)
         if failure is None and obstacle is None:
             omissions = [*self._missed(faults), *omissions]
             if self.isolated:
@@ -737,6 +746,10 @@ def _examples(omissions: Iterable[Omission]) -> list[Omission]:
         if kinds[omission.kind] <= _EXAMPLES:
             found.append(omission)
     return found
+
+
+def _has_raised(found: ScheduledRun) -> bool:
+    return found.ending is not None and found.ending.kind is AbortKind.RAISED
 
 
 def _text(found: ScheduledRun) -> str:

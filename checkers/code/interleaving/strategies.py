@@ -30,6 +30,8 @@ from quorate.harness.event_loop.schedule import (
 from quorate.harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
 from quorate.harness.event_loop.servers.faults import ServerUse
 
+SEEDS = 1 << 32
+"""The seeds of runs that each seed of a search has."""
 _BREAKS = 3  # of connections to servers in a run, by each kind of fault
 _RANDOM_KILLS = 40
 _CRASHES = 4  # in a run, after which none comes within a turn

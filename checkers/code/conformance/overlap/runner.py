@@ -62,7 +62,8 @@ from quorate.traces.trace import Outcome, StepOverlap, Trace, stored
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
-from ...interleaving.search import SEEDS, run_silenced
+from ...interleaving.search import run_silenced
+from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_meta
