@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from pathlib import PurePath
 from typing import Any, NamedTuple
 
 from quorate.support.omissions import Omission, OmissionKind
@@ -65,6 +66,8 @@ class FileWatcher:
         """Sees a path and its `dir_fd` before the file is changed. It raises to prevent that."""
         self.names_lines = True
         """False if no operation will be shown. Finding its line takes longer than doing it."""
+        self.names: set[str] = set()
+        """Has the name of each file or folder that the run has made, even if it is not on."""
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
@@ -488,11 +491,25 @@ def file_functions() -> dict[Any, Callable[..., Any]]:
     }
 
 
+_NAMING = {
+    FileWatcher.open,
+    FileWatcher.stream,
+    FileWatcher.mkdir,
+    FileWatcher.link,
+    FileWatcher.rename,
+}
+
+
 def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **options: Any) -> Any:
-    if not scheduler.files.is_on:
-        return real(*args, **options)
-    with unscheduled():
-        return method(scheduler.files, real, *args, **options)
+    if scheduler.files.is_on:
+        with unscheduled():
+            result = method(scheduler.files, real, *args, **options)
+    else:
+        result = real(*args, **options)
+    if method in _NAMING:
+        paths = (path for path in args[:2] if isinstance(path, str | bytes | PurePath))
+        scheduler.files.names.update(os.path.basename(os.fsdecode(path)) for path in paths)
+    return result
 
 
 def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:

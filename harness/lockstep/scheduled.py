@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import heapq
+import os
 import random
 import time
 import weakref
@@ -105,12 +106,28 @@ class _ReplayAttempt:
                 loop.find_unretrieved()
         except Deadlocked:
             raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
+        except FileExistsError as error:
+            self._refuse_leftover(error)
+            raise
         ending = loop.scheduler.ending
         loop.scheduler.ending = None
         if ending is None:
             return task.result()  # type: ignore[no-any-return]
         failure = UnhandledTaskError if ending.kind is AbortKind.RAISED else NondeterministicStep
         raise failure(ending.text)
+
+    def _refuse_leftover(self, error: FileExistsError) -> None:
+        """A name may be taken only because all sessions draw the same random values."""
+        path = error.filename2 or error.filename
+        if not isinstance(path, str | bytes | os.PathLike):
+            return
+        is_own = os.path.basename(os.fsdecode(path)) in self.loop.files.names
+        has_drawn = random.getstate() != random.Random(0).getstate()
+        if not is_own and (has_drawn or "entropy" in vars(self.loop.scheduler)):
+            raise NondeterministicStep(
+                f"{os.fsdecode(path)} is older than the session, and all sessions have the random "
+                "seed 0; let `start` give the code a new folder"
+            ) from error
 
     async def begin(self, initial: Named) -> None:
         """Put the session into its initial state, and read it."""

@@ -345,3 +345,20 @@ def test_the_clock_of_stalls_stays_real_within_a_run():
     assert run(program, DelayChooser(Schedule()), patience=math.inf, limit=60).ending is None
     seen.append(real_time())
     assert seen[0] <= seen[1] <= seen[2]
+
+
+def test_a_random_name_that_an_earlier_session_has_taken_is_no_divergence(started, tmp_path):
+    class Uploader(Counter):
+        def apply(self, label, before, after):
+            folder = tmp_path / str(uuid.uuid4())
+            for _ in range(self.count + 1):
+                folder.mkdir()
+            self.count += 1
+
+    first = started(Uploader())
+    first.step(ADD, {"count": 0}, {"count": 1})
+    with pytest.raises(ReplayStopped, match="FileExistsError"):
+        first.step(ADD, {"count": 1}, {"count": 2})
+    with pytest.raises(ReplayStopped, match="older than the session") as stopped:
+        started(Uploader()).step(ADD, {"count": 0}, {"count": 1})
+    assert stopped.value.outcome is Outcome.INCONCLUSIVE
