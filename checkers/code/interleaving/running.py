@@ -99,7 +99,7 @@ class ScheduledRun:
     @property
     def signature(self) -> str | None:
         """That of its ending, if it has not ended well."""
-        return self.ending and self.ending.signature
+        return None if self.ending is None else self.ending.signature
 
     @property
     def course(self) -> tuple[object, ...]:
