@@ -45,11 +45,15 @@ def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
 
 
 def progress_line(stage: str, share: float, deadline: Deadline, detail: str = "") -> str:
-    """The status of a campaign. It is as far as the `share` of its work, or of its time."""
+    """The status of a campaign. It is as far as the `share` of its work, or of its time.
+
+    It promises no end, since a campaign may run past its limit.
+    """
     left = "no time limit"
     if deadline.seconds:
         share = max(share, deadline.elapsed / deadline.seconds)
-        left = f"at most {max(deadline.remaining, 0):.0f} s left"
+        seconds = deadline.remaining
+        left = f"{seconds:.0f} s to the time limit" if seconds > 0 else "past the time limit"
     line = f"{stage}: {min(share, 0.99):.0%} done, {left}"
     return f"{line}; {detail}" if detail else line
 

@@ -150,8 +150,6 @@ class _Campaign(CampaignWork):
         if self.plan.is_rationed and any(search.is_late for search in self.crash_searches):
             self._take_turn(Task(Part(Work.CRASHES, weight=1), self._resume_crashes()), [])
         self._note_crashes()
-        if self.are_overlaps_late:
-            self._note_late(Work.OVERLAPS.value, sum(x.search.schedules for x in self.overlaps))
         self._resume_transitions()
         if not (self.reasons and self._can_run_again_alone()):
             for task in self.turns.final:
@@ -278,6 +276,7 @@ class _Campaign(CampaignWork):
         if overlaps and overlaps.blind:
             doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
+        self._note_late_work()
         for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
             is_sample_enough = self.plan.is_rationed and tester.done.covered.any()
             if tester is self._needed and not (tester.fits or is_sample_enough):
@@ -303,7 +302,10 @@ class _Campaign(CampaignWork):
         )
         result = replace(result, left_out=(*result.left_out, *self._unrun_stages(result)))
         if result.is_untried and not (failed or self.finding or result.reasons):
-            result = replace(result, reasons=("the selected stages have nothing to try",))
+            reason = "the selected stages have nothing to try"
+            if result.is_cut_short:
+                reason = "time ran out before anything was tried"
+            result = replace(result, reasons=(reason,))
         if (found := self.finding) is None:
             return CampaignResult(result, main.explored, main.instance)
         divergences = (found.group.first, *result.divergences)

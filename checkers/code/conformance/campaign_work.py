@@ -77,6 +77,12 @@ def _coverage_of(found: LargerRuns) -> LargerCoverage:
     )
 
 
+def _without_pause(found: OverlapCoverage) -> OverlapCoverage:
+    """A search that has paused takes that for the end of its time, which it is not."""
+    others = (each for each in found.search.omissions if each.kind is not OmissionKind.STOPPED)
+    return replace(found, search=replace(found.search, omissions=tuple(others)))
+
+
 @dataclass(frozen=True)
 class Finding:
     """A divergence that a stage after the first has found."""
@@ -106,7 +112,9 @@ class _CrashSearch:
 
     @property
     def is_late(self) -> bool:
-        return any(omission.kind is OmissionKind.STOPPED for omission in self.found.omissions)
+        """True if time has cut off some crashes. A pause does not."""
+        is_stopped = any(omission.kind is OmissionKind.STOPPED for omission in self.found.omissions)
+        return is_stopped and not self.tester.has_paused
 
 
 @dataclass
@@ -125,6 +133,7 @@ class CampaignWork:
     agreed: Sequence[AgreedRuns] = ()
     small_starts: dict[SpecGraph, _StartStates] = field(default_factory=dict)
     larger_starts: list[_StartStates] = field(default_factory=list)
+    are_larger_starts_late: bool = False  # Time ran out before all their states were known.
     crash_searches: list[_CrashSearch] = field(default_factory=list)
     tears: int = 0  # of the stage `larger` alone
     lost_answers: int = 0
@@ -132,7 +141,7 @@ class CampaignWork:
     guards: list[TestedGuard] = field(default_factory=list)
     guard_steps: int = 0
     tolerated: list[DivergenceGroup] = field(default_factory=list)
-    are_overlaps_late: bool = False
+    late: set[Work] = field(default_factory=set)  # cut by a deadline, in some instance
     was_interrupted: bool = False
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
@@ -168,12 +177,16 @@ class CampaignWork:
             Work.LARGER: self._run_larger,
             Work.GUARDS: self._test_guards,
         }
-        return Task(part, methods[part.work](part))
+        is_selected = part.work.stage in self.options.stages
+        return Task(part, methods[part.work](part), is_selected=is_selected)
 
     def _starts(self, part: Part) -> list[_StartStates]:
         """The instances in which a part has something to do."""
         if part.is_in_larger:
-            return self._in_larger()
+            starts = self._in_larger()
+            if self.are_larger_starts_late:
+                self.late.add(part.work)
+            return starts
         testers = self.testers
         if part.work is Work.CRASHES:
             cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
@@ -200,6 +213,7 @@ class CampaignWork:
             tester = self._tester(OverlapTester, instance)
             states = tester.states_along(runs, options.seed, options.workers, self.deadline)
             self.larger_starts.append(_StartStates(self._nearest(instance), instance, states))
+            self.are_larger_starts_late |= states.is_partial
         return self.larger_starts
 
     def _nearest(self, larger: Instance) -> ExploredInstance:
@@ -307,7 +321,7 @@ class CampaignWork:
         if INTERRUPTION in found.omissions:
             self._note_interrupt()
         elif not (found.is_complete or found.finding):
-            self._note_late(part.work.value, found.steps)
+            self.late.add(part.work)
         self.agreed = found.agreed
         if found.finding is not None:
             about = self._nearest(found.finding.instance)
@@ -364,6 +378,7 @@ class CampaignWork:
                 found, group = tester.searched(states, most, self._seconds(parts), **self._common)
             self._revise_plan()
             if not self.plan.can_lose_answers:
+                self.late.discard(part.work)
                 continue
             self.lost_answers += found.count
             for omission in found.omissions:
@@ -371,8 +386,8 @@ class CampaignWork:
                     self.reasons.append(str(omission))
                 else:
                     self.omissions.append(omission)
-            if found.is_late:
-                self._note_late(part.work.value, self.lost_answers)
+            if found.is_late and not tester.has_paused:
+                self.late.add(part.work)
             if group is not None:
                 self.finding = Finding(CampaignStage.CRASHES, about, instance, group)
 
@@ -381,7 +396,8 @@ class CampaignWork:
         every = [search.found for search in self.crash_searches]
         notes = [note for found in every for note in (*found.omissions, *found.nodes)]
         striking = {action for found in every for action in found.striking}
-        faults = sum(found.crashes + found.cancellations for found in every)
+        if any(search.is_late for search in self.crash_searches):
+            self.late.add(Work.CRASHES)
         met: dict[BaseKind, set[str]] = {  # in another instance
             OmissionKind.UNPLACED_CRASH: striking,
             OmissionKind.UNCRASHED_HOST: striking,
@@ -389,8 +405,8 @@ class CampaignWork:
         }
         for note in {(note.kind, note.subject): note for note in notes}.values():
             if note.kind is OmissionKind.STOPPED:
-                self._note_late(Work.CRASHES.value, faults)
-            elif note.kind is OmissionKind.UNREPEATED_FAILURE:
+                continue
+            if note.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(note))
             elif note.subject not in met.get(note.kind, ()):
                 self.omissions.append(note)
@@ -416,6 +432,8 @@ class CampaignWork:
             tester = self._tester(OverlapTester, instance)
             search = partial(tester.searched, states, max(left // parts, 1))
             found, group = search(self._seconds(parts), **self._common)
+            if tester.has_paused:
+                found = _without_pause(found)
             self.overlaps.append(found)
             if tester.has_paused and not (group and self.plan.fail_fast):
                 at = len(self.overlaps) - 1
@@ -450,7 +468,7 @@ class CampaignWork:
             self.guard_steps += found.steps
             self.omissions += found.omissions
             if found.is_late:
-                self._note_late(part.work.value, found.steps)
+                self.late.add(part.work)
             groups = list(found.findings)
             if groups and self.options.strict:
                 first = replace(groups.pop(0), doubt=None)
@@ -500,6 +518,20 @@ class CampaignWork:
         kind = OmissionKind.CUT_SHORT if done else OmissionKind.UNTESTED_WORK
         self.omissions.append(kind.of(what))
 
+    def _note_late_work(self) -> None:
+        """Name each kind of work that is `late` once, by what it has done in all instances."""
+        crashes = (search.found for search in self.crash_searches)
+        done = {
+            Work.LARGER: self.larger.steps if self.larger else 0,
+            Work.CRASHES: sum(found.crashes + found.cancellations for found in crashes),
+            Work.OVERLAPS: sum(found.search.schedules for found in self.overlaps),
+            Work.LOST_ANSWERS: self.lost_answers,
+            Work.GUARDS: self.guard_steps,
+        }
+        for work, amount in done.items():
+            if work in self.late:
+                self._note_late(work.value, amount)
+
     def _note_interrupt(self) -> None:
         self.was_interrupted = True
         self.reasons.append(str(INTERRUPTION))
@@ -511,7 +543,7 @@ class CampaignWork:
             self._note_interrupt()
             return
         if any(omission.kind is OmissionKind.STOPPED for omission in search.omissions):
-            self.are_overlaps_late = True
+            self.late.add(Work.OVERLAPS)
             is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
             others = tuple(
                 omission for omission in search.omissions if omission.kind not in _OF_TIME

@@ -140,6 +140,12 @@ class TransitionTester:
         limit = self.options.time_limit or math.inf
         return self.seconds * wanted < covered * (limit - self.explored.seconds)
 
+    @property
+    def _has_nothing_left(self) -> bool:
+        """True if all that is wanted is covered, and there are no forbidden steps to try."""
+        covered, wanted = self._progress()
+        return covered == wanted and not self.spec.others
+
     # -- driving -----------------------------------------------------------------------------------
 
     def drive(self, deadline: Deadline, pause: Deadline = NO_DEADLINE) -> None:
@@ -176,6 +182,8 @@ class TransitionTester:
             elif not self.done.failures:
                 self._rest = wanted, walks
                 self.ended = StopReason.PAUSED
+        if self.ended is StopReason.LATE and self._has_nothing_left:
+            self.ended = StopReason.DONE
         self.seconds += self.deadline.elapsed
 
     def _first_planned(self) -> tuple[int, Iterator[PlannedWalk]]:

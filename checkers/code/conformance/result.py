@@ -313,7 +313,7 @@ class Conformance:
     def tried(self) -> str:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
-        needed = len(self.needed_guards)
+        needed = sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
         parts = [
             (self.driven, counted(self.driven, "transition")),
             (self.larger and self.larger.runs, str(self.larger)),

@@ -24,10 +24,14 @@ Steps = Iterator[bool]
 
 @dataclass(eq=False)
 class Task:
-    """A part under way. `fraction` is roughly how much of it is done."""
+    """A part under way. `fraction` is roughly how much of it is done.
+
+    Unless its stage `is_selected`, it only prepares the others, and is no part of the progress.
+    """
 
     part: Part
     steps: Steps
+    is_selected: bool = True
     is_done: bool = False
     has_failure: bool = False
     fraction: float = 0.0
@@ -84,9 +88,12 @@ class Turns:
 
     def tell(self, detail: str = "") -> None:
         """Report the stage, the share of the campaign that is done, and the time that is left."""
-        left = sum(task.part.weight * (1 - task.fraction) for task in self.unfinished + self.final)
+        if not self.current.is_selected:
+            return
+        tasks = [task for task in self.tasks if task.is_selected]
+        left = sum(task.part.weight * (1 - task.fraction) for task in tasks if not task.is_done)
         stage = self.current.part.work.stage.value
-        self._say(progress_line(stage, 1 - left / _weight(self.tasks), self._whole, detail))
+        self._say(progress_line(stage, 1 - left / _weight(tasks), self._whole, detail))
 
 
 def _weight(tasks: Collection[Task]) -> float:

@@ -471,7 +471,7 @@ def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, m
     monkeypatch.setattr(ProgressDisplay, "say", say)
     put("clearing")
     assert quorate("ci", "--workers", 1).status == 0
-    line = r"testing code against shelf, transitions: \d+% done, at most \d+ s left"
+    line = r"testing code against shelf, transitions: \d+% done, \d+ s to the time limit"
     assert re.fullmatch(line, Path("shown").read_text())
 
 

@@ -1,4 +1,7 @@
-"""The stages of a campaign begin early, and pauses change neither their work nor the result."""
+"""The stages of a campaign begin early, and pauses change neither their work nor the result.
+
+The time limit is blamed for all the work that it has cut, and for no other.
+"""
 
 from __future__ import annotations
 
@@ -10,14 +13,22 @@ from pathlib import Path
 import pytest
 
 from quorate import api
-from quorate.checkers.code.conformance import turns
+from quorate.checkers.code.conformance import engine, larger, turns
+from quorate.checkers.code.conformance.guards import tester as guards
+from quorate.checkers.code.conformance.guards.record import GuardCoverage
+from quorate.checkers.code.conformance.overlap import running
 from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
+from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.checkers.code.stages import progress_line
+from quorate.support.limits import Deadline
 from quorate.tests.api.running.test_campaign import (
     CASHIER,
     RACING,
     conform,
     intercepted_once,
+    put,
     put_till,
+    said,
 )
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -45,6 +56,12 @@ class Cashier:
         self.disk["till"].append(coin)
         LOCK.release()
 """
+AMPLE = "--workers", 1, "--time-limit", 100_000
+FORGETS_AT_SECOND_BOOT = RIGHT.replace(
+    "self.disk = disk",
+    "self.disk = disk\n        if len(BOOTS.setdefault(id(disk), [disk])) > 2: disk['till'] = []"
+    "\n        BOOTS[id(disk)].append(disk)",
+).replace("import asyncio", "import asyncio\nBOOTS = {}")
 COUNTED = """
         from quorate.support import limits
         limits.time.advance(1)
@@ -134,7 +151,7 @@ def test_a_short_campaign_keeps_time_for_the_guards_and_begins_the_rest_early(ti
     till(RIGHT)
     heard = []
     result = api.conform("shelf", workers=1, time_limit=80, progress=heard.append)
-    pattern = r"(\w+): (\d+)% done, at most (\d+) s left"
+    pattern = r"(\w+): (\d+)% done, (\d+) s to the time limit"
     lines = [line.groups() for text in heard if (line := re.match(pattern, str(text)))]
     left_at_start = {stage: int(left) for stage, _, left in reversed(lines)}
     assert result.evidence.result.is_cut_short
@@ -162,3 +179,96 @@ def test_no_stage_meets_a_lock_that_a_forbidden_step_has_kept(quorate, till, mon
     found = conform(quorate, "--workers", 1, "--time-limit", seconds)
     assert (found["verdict"], found["groups"]) == ("conforms", [])
     assert "guards" in found["stages"]
+
+
+def late(found):
+    return said(found, "cut_short"), said(found, "untested_work")
+
+
+@pytest.fixture
+def then_late(monkeypatch, manual_clock):
+    """Let the time run out while a function returns."""
+
+    def patch(owner, name, change=lambda result: result):
+        work = getattr(owner, name)
+
+        def slowly(*given, **options):
+            result = work(*given, **options)
+            manual_clock.advance(1_000_000)
+            return change(result)
+
+        monkeypatch.setattr(owner, name, slowly)
+
+    return patch
+
+
+@pytest.mark.parametrize("stage", ["transitions", "overlaps"])
+def test_transitions_are_not_late_if_none_is_left(quorate, till, then_late, stage):
+    till(RIGHT)
+    then_late(engine, "run_with_timeouts", lambda _: StopReason.LATE)
+    found = conform(quorate, *AMPLE, "--stages", stage)
+    assert (found["verdict"], late(found)) == ("conforms", ([], []))
+
+
+@pytest.mark.parametrize(("lacking", "cut"), [(0, []), (1, ["overlapping steps"])])
+def test_overlaps_are_late_only_if_a_schedule_is_left(
+    quorate, till, then_late, monkeypatch, lacking, cut
+):
+    search = running.interleave
+
+    def fewer(*given, schedules, **options):
+        return search(*given, schedules=schedules - lacking, **options)
+
+    till(RIGHT)
+    monkeypatch.setattr(running, "interleave", fewer)
+    then_late(running, "interleave")
+    found = conform(quorate, *AMPLE, "--stages", "overlaps")
+    assert (found["verdict"], late(found)) == ("conforms", (cut, []))
+
+
+def test_work_that_a_failure_has_left_paused_is_not_late(quorate, till, monkeypatch):
+    till(FORGETS_AT_SECOND_BOOT)
+    monkeypatch.setattr(turns, "FIRST_SHARE", 1e-9)
+    found = conform(quorate, *AMPLE, "--fail-fast")
+    assert (found["stage"], late(found), found["overlaps"]["notes"]) == ("larger", ([], []), [])
+
+
+def test_a_search_in_fewer_runs_of_larger_instances_is_late(quorate, till, then_late, monkeypatch):
+    till(RIGHT)
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=40,crashes=1")
+    then_late(larger, "run_larger")
+    found = conform(quorate, *AMPLE, "--stages", "crashes,larger")
+    assert late(found) == (["crashes inside steps"], [])
+
+
+def test_a_stage_that_had_time_for_one_instance_is_not_untested(quorate, monkeypatch):
+    results = iter([GuardCoverage(steps=9), GuardCoverage(is_late=True)])
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    monkeypatch.setattr(guards, "check_guards", lambda *_: next(results))
+    put("clearing", "many")
+    assert late(conform(quorate)) == (["guards"], [])
+
+
+def test_a_stage_without_time_had_something_to_try_and_has_tried_nothing(
+    quorate, till, monkeypatch
+):
+    till(RIGHT)
+    monkeypatch.setattr(guards, "run_with_timeouts", lambda *_, **__: StopReason.LATE)
+    found = conform(quorate, *AMPLE, "--stages", "guards")
+    assert found["reasons"] == ["time ran out before anything was tried"]
+    assert found["tried"] == "nothing was tried"
+
+
+def test_a_stage_that_is_not_selected_is_no_part_of_the_progress(till):
+    till(RIGHT)
+    heard = []
+    api.conform("shelf", workers=1, stages=["overlaps"], time_limit=1e5, progress=heard.append)
+    lines = [line for line in map(str, heard) if "% done" in line]
+    assert lines[0].startswith("overlaps: 0% done")
+
+
+def test_progress_does_not_promise_an_end_at_the_time_limit(manual_clock):
+    deadline = Deadline(10)
+    assert progress_line("crashes", 0.5, deadline) == "crashes: 50% done, 10 s to the time limit"
+    manual_clock.advance(11)
+    assert progress_line("crashes", 0.5, deadline) == "crashes: 99% done, past the time limit"

@@ -114,7 +114,11 @@ class OverlapTester(CaseRunner):
             self.share = 1.0  # Runs under random delays cannot be resumed.
             found = self._at_random(search, sampler, schedules - aimed)
         omissions = found.omissions
-        if search.is_late or search.deadline.is_over:
+        has_failed_alone = any(
+            why.kind is OmissionKind.SEQUENTIAL_FAILURE for _, why in search.left_out
+        )
+        may_have_cut_runs = search.deadline.is_over and (found.hindrances or has_failed_alone)
+        if search.is_late or may_have_cut_runs:
             omissions += (OmissionKind.STOPPED.of("the time limit was reached"),)
         interrupted = sum(case.is_interrupted for case in search.ran[:aimed])
         found = replace(
@@ -318,6 +322,7 @@ class OverlapTester(CaseRunner):
             )
             case = found.failure and self._case_of(found.failure.schedule)
             if not case:
+                search.is_late |= search.deadline.is_over and found.schedules < runs
                 return found
             if not self._is_too_early(search, case):
                 if why := self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:

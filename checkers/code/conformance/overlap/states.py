@@ -157,6 +157,7 @@ class RunStates(SampledStates):
 
     `awaits` has the code's awaits in each step. Each action gets its share, with each set of
     variables that it changes and each set of awaits. Those with the most awaits come first.
+    `is_partial` is true if the awaits of the last runs are missing, and so those runs are too.
     """
 
     def __init__(
@@ -168,6 +169,7 @@ class RunStates(SampledStates):
         assumptions: Assumptions | None = None,
     ) -> None:
         super().__init__(instance, _lossy_in(instance, runs, assumptions or Assumptions()))
+        self.is_partial = len(awaits) < len(runs)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._of_action = cache(self._steps_of)
         places = [
