@@ -29,6 +29,7 @@ from .stages import metering, plain_rate, processor_seconds
 COUNTERS = Path(__file__).with_name("counters")
 MANIFEST = "manifest.toml"
 _DAY = "86400"  # seconds
+_SHARED_STAGES = "transitions,larger,crashes,overlaps"  # An earlier release has no `guards`.
 
 
 class Case(NamedTuple):
@@ -69,6 +70,7 @@ def print_stages(case: Case) -> bool:
 def _timed(quorate: Path, case: Case) -> float:
     """The processor seconds of a whole command, with its verdict shown. NaN unless it passes."""
     options = ["--against", case.implementation, "--workers", "1", "--time-limit", _DAY]
+    options += ["--stages", _SHARED_STAGES]
     with programs.scratch_folder() as folder:
         copy = planted(case.folder, None, folder)
         began = processor_seconds()
