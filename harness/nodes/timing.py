@@ -12,7 +12,7 @@ from .schedule import NodeStep
 
 TIMEOUT = 150
 """A typical time-out in the simulator's units of time, in which a message takes up to 10."""
-_MEASURED_STEPS = 3000
+MEASURED_STEPS = 3000
 _FEWEST_TICKS = 5
 
 
@@ -29,13 +29,13 @@ def undisturbed_steps(run: NodeRun) -> Iterator[NodeStep]:
         yield NodeStep(EventKind.TIMEOUT, node, run.nodes[node].due)
 
 
-def typical_timeout(run: NodeRun, request: NodeStep | None) -> float:
+def typical_timeout(run: NodeRun, request: NodeStep | None, steps: int = MEASURED_STEPS) -> float:
     """The milliseconds after which a new cluster does something by itself, such as an election.
 
     For a cluster that waits for a `request`, it is the usual length of the timers that it sets.
     """
     least = _FEWEST_TICKS * (run.options.tick or 0)
-    for step in islice(undisturbed_steps(run), _MEASURED_STEPS):
+    for step in islice(undisturbed_steps(run), steps):
         had_reported = run.nodes[step.node].has_reported
         run.take(step)
         if had_reported and run.changed and run.latest >= 1:

@@ -51,7 +51,7 @@ def require_options(asked: ConformRequest) -> None:
         if value:
             raise UsageError(
                 f"{option} is for step-by-step adapters, and {asked.against} has free nodes: "
-                "their campaign takes --runs, --seed and --time-limit"
+                "their campaign takes --runs, --seed, --time-limit and --fail-fast"
             )
     if asked.workers not in (None, 1):
         notify("note: --workers is not used, since the runs of free nodes build on each other")
@@ -76,8 +76,8 @@ def run(
             progress.say(progress_line("runs", done / runs, deadline, detail))
 
         try:
-            with plan.tester() as trial, trial.running(asked.seed):
-                pass  # A mistake in the glue is told before the slower work begins.
+            with plan.tester() as trial:
+                trial.try_briefly()  # A mistake in the glue is told before the slower work begins.
             progress.say("gathering traces")
             guides = _guides(plan, runs, deadline)
             parts = _parts(plan, guides.traces, runs)

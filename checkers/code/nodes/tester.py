@@ -14,7 +14,7 @@ from quorate.harness.nodes.events import READ, ClusterSetup, NodeSystem, Recorde
 from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.run import NodeRun, Watch
 from quorate.harness.nodes.simulator import Environment, FaultMix, NodeSimulator
-from quorate.harness.nodes.timing import typical_timeout
+from quorate.harness.nodes.timing import MEASURED_STEPS, typical_timeout
 from quorate.harness.servers.leases import WriteWatch
 from quorate.harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
 from quorate.language.base.kinds import Kind
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 _HISTORY_SECONDS = 10
 _HISTORY_BYTES = 256 << 20
+_BRIEF_STEPS = 50
 _DELAYS_IN_A_TIMEOUT = 8
 
 
@@ -96,18 +97,22 @@ class NodeTester:
     def world(self) -> Environment:
         """The faults and requests that runs can have. This may run the code, to measure it."""
         return Environment(
-            timeout=self.options.timeout or self._measured_timeout(),
+            timeout=self.options.timeout or self._measured_timeout(MEASURED_STEPS),
             crashing=self.crashing,
             returning=self.layout.fault_targets(Kind.RESTART),
             request=self.workload.drawn,
         )
 
-    def _measured_timeout(self) -> float:
+    def try_briefly(self) -> None:
+        """Start the nodes, and take a few steps. Raises UsageError for a mistake in the glue."""
+        self._measured_timeout(_BRIEF_STEPS)
+
+    def _measured_timeout(self, steps: int) -> float:
         def validate(recorded: RecordedEvent) -> None:
             self._see(recorded)
 
         with self._opened(0, validate, math.inf) as run:
-            return typical_timeout(run, self.workload.drawn(run, Random(0), ""))
+            return typical_timeout(run, self.workload.drawn(run, Random(0), ""), steps)
 
     def running(self, seed: int) -> AbstractContextManager[NodeRun]:
         """A run whose nodes have just started."""

@@ -9,8 +9,11 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.registry import find
+from quorate.api.running.conform import ConformRequest
 from quorate.api.running.instances import runnable
-from quorate.api.running.nodes import campaign, guides, guides_of
+from quorate.api.running.nodes import campaign, clusters, guides, guides_of
+from quorate.checkers.code.nodes import tester
+from quorate.harness.nodes.timing import MEASURED_STEPS
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 
 
@@ -204,6 +207,14 @@ def test_fail_fast_ends_the_runs_at_the_first_failure(project, manual_clock):
     found = conform(project, *words, "--fail-fast").json
     assert found["verdict"] == "violated"
     assert found["runs"] < conform(project, *words).json["runs"] == 6
+
+
+def test_the_time_outs_of_a_cluster_are_measured_in_full_only_once(project, monkeypatch):
+    measure = Mock(wraps=tester.typical_timeout)
+    monkeypatch.setattr(tester, "typical_timeout", measure)
+    plan = clusters.planned(model := find("tally"), "Right", model.nodes("glue.py:Right"))
+    campaign.run(plan, ConformRequest("Right", runs=1), None, quiet=True)
+    assert [call.args[-1] for call in measure.call_args_list].count(MEASURED_STEPS) == 1
 
 
 def test_free_nodes_obey_code_time_and_show_what_is_left(project, manual_clock):
