@@ -28,9 +28,9 @@ class CiConfiguration:
     includes instances with `fast = false`. `workers` defaults to the number of processors.
     `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
-    `stages` and `seed` are those of the campaigns on code. With `strict`, a missing guard or a
-    wrong result fails, and any other doubt that no manifest accepts keeps the project from passing.
-    None leaves that to the `pyproject.toml` above each manifest.
+    `stages`, `seed` and `fail_fast` are those of the campaigns on code. With `strict`, a missing
+    guard or a wrong result fails, and any other doubt that no manifest accepts keeps the project
+    from passing. None leaves that to the `pyproject.toml` above each manifest.
     """
 
     manifests: tuple[str, ...]
@@ -44,6 +44,7 @@ class CiConfiguration:
     stages: tuple[str, ...] | None = None
     seed: int = 0
     strict: bool | None = None
+    fail_fast: bool = False
 
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""

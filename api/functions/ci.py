@@ -86,6 +86,7 @@ def ci(
     part: str = "1/1",
     stages: Iterable[str] | None = None,
     seed: int | None = None,
+    fail_fast: bool = False,
     since: str | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[Sequence[JobResult]]:
@@ -102,7 +103,14 @@ def ci(
     folder = file.parent if file else Path()
     selected = arguments.stages_of(stages)
     names = None if selected is None else tuple(stage.value for stage in selected)
-    configuration = overridden(configuration, slow=slow, workers=workers, stages=names, seed=seed)
+    configuration = overridden(
+        configuration,
+        slow=slow,
+        workers=workers,
+        stages=names,
+        seed=seed,
+        fail_fast=fail_fast or None,
+    )
     shard = CiShard.named(part)
     return judge_project(
         configuration, folder, cache=cache, part=shard, cluster=cluster, since=since, file=file

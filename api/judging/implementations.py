@@ -78,8 +78,8 @@ class TypedJobResult(JobResult):
 class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
-    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed` and
-    `cores` are its options. `strict` is the setting of the project.
+    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed`,
+    `fail_fast` and `cores` are its options. `strict` is the setting of the project.
     """
 
     manifest: Manifest
@@ -94,6 +94,7 @@ class ConformanceJob:
     strict: bool = False
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
+    fail_fast: bool = False
 
     @property
     def engine(self) -> str:
@@ -211,6 +212,7 @@ def _of_nodes(
             code_time=limits.time_limit or 0,
             seed=case.seed,
             stages=case.stages,
+            fail_fast=case.fail_fast,
             meter=case.meter,
         )
         return judge.campaign(asked, trace_dir)
@@ -326,6 +328,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         listed=True,
         cores=case.cores,
         strict=case.strict,
+        fail_fast=case.fail_fast,
         meter=case.meter,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)

@@ -134,6 +134,7 @@ def judge_implementations(
             case,
             stages=stages,
             seed=configuration.seed,
+            fail_fast=configuration.fail_fast,
             cores=cores,
             strict=is_strict(case.manifest, configuration),
             meter=SharedMeter() if cluster is None and case.trace is None else None,

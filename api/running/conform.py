@@ -67,7 +67,7 @@ _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 _LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 _HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
-_ANY_LIMIT = "set a high `code_time` or --time-limit: without one, each search gets two minutes"
+_ANY_LIMIT = "give a high {}: without one, each search gets two minutes"
 
 
 @dataclass(frozen=True)
@@ -131,7 +131,7 @@ class ConformRequest:
         if self.time_limit is not None:
             remedy = _HIGHER_OPTION
         elif self.limits[1] is None:
-            remedy = _ANY_LIMIT
+            remedy = _ANY_LIMIT.format("--time-limit" if self.code_time is None else "`code_time`")
         return tuple(
             replace(omission, own_remedy=remedy) if omission.kind in _LATE else omission
             for omission in omissions

@@ -116,6 +116,7 @@ def command(
     part: Annotated[str, options.text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
     stages: options.StagesOption = None,
     seed: options.CampaignSeedOption = None,
+    fail_fast: options.FailFastOption = False,
     junit: Annotated[str | None, options.output_option("Write JUnit XML.")] = None,
     sarif: Annotated[str | None, options.output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, options.output_option("Write a Markdown summary.")] = None,
@@ -133,6 +134,7 @@ def command(
         part=part,
         stages=stages,
         seed=seed,
+        fail_fast=fail_fast,
         since=since,
     )
     return _show(result, writers)

@@ -23,6 +23,7 @@ from ..terminal.options import (
     AGAINST_HELP,
     CampaignSeedOption,
     CfgOption,
+    FailFastOption,
     FlawOption,
     InstanceOption,
     JsonOption,
@@ -47,7 +48,6 @@ _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
-_FAIL_FAST_HELP = "End the campaign at its first failure."
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command"),
     ({}, "parameters actions excused refused compared refused_halfway crash_points"),
@@ -94,7 +94,7 @@ def command(
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
     cfg: CfgOption = None,
-    fail_fast: Annotated[bool, typer.Option("--fail-fast", help=_FAIL_FAST_HELP)] = False,
+    fail_fast: FailFastOption = False,
 ) -> Result[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
     output = JsonOutput(json)

@@ -195,6 +195,8 @@ _STAGES = "Stages that test code: transitions, larger, crashes, overlaps, guards
 StagesOption = Annotated[str | None, text_option("A,B", _STAGES)]
 _CAMPAIGN_SEED = "Seed of the random runs, crashes and schedules on code. Default: 0."
 CampaignSeedOption = Annotated[int | None, int_option(_CAMPAIGN_SEED, 0, (1 << 31) - 1)]
+_FAIL_FAST = "End a campaign on code at its first failure."
+FailFastOption = Annotated[bool, typer.Option("--fail-fast", help=_FAIL_FAST)]
 _CLUSTER = "Run on a Ray cluster: HOST:PORT of its head, `auto`, or `local` to start one."
 ClusterOption = Annotated[str | None, text_option("ADDRESS", _CLUSTER)]
 MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N states.")]

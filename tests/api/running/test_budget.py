@@ -106,7 +106,7 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
         ("code_time = 777", None, "777", "raise `code_time`"),
         ("", None, "60.0", "raise `code_time`"),
         ("code_time = 777", 888, "888", "give a higher --time-limit, or a higher `time_limit`"),
-        ("code_time = 777", math.inf, "None", "set a high `code_time`"),
+        ("code_time = 777", math.inf, "None", "give a high --time-limit"),
     ],
 )
 def test_a_doubt_advises_the_setting_that_has_applied(
@@ -150,3 +150,5 @@ def test_fail_fast_looks_for_no_second_failure(quorate):
     found = conform(quorate, "--fail-fast")
     assert (found["verdict"], len(found["groups"])) == ("diverged", 1)
     assert found["command"].endswith("--fail-fast")
+    in_ci = quorate("ci", "--fail-fast", "--json", "-").json["implementations"][0]
+    assert len(in_ci["result"]["groups"]) == 1
