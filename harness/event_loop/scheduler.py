@@ -213,6 +213,7 @@ class Scheduler:
         self.seed = chooser.schedule.seed
         if chooser.schedule.fresh_values:
             self.seed = SystemRandom().getrandbits(62)
+        self.rules = chooser.schedule.rules
         self.ending: AbortReason | None = None
         self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""

@@ -25,6 +25,8 @@ class RunClock(Protocol):
     wall: int
     seed: int
     """That of the schedule, for a choice that must not use up `entropy`."""
+    rules: int
+    """The schedule's version of `RULES`, which decides what the points are."""
     is_timed: bool
     """True once the run depends on the time."""
 

@@ -35,7 +35,7 @@ _IN_THE_CLEAR = {
     "channel_binding": "disable",
     "sslnegotiation": "postgres",
     "sslrootcert": "",
-    "require_auth": "",
+    "require_auth": "password,none",
 }
 _VARIABLES = "PGHOST", "PGHOSTADDR", "PGPORT", "PGUSER", "PGPASSWORD", "PGSERVICE", "PGSSLMODE"
 _RELAY = re.compile(rf"/{RELAY_PREFIX}(\d+)-")

@@ -1,23 +1,20 @@
-"""Gives a request in autocommit its commit as a second request, if it both reads and writes.
+"""Gives a request that writes in autocommit its commit as a second request.
 
-Two of `INSERT ... WHERE NOT EXISTS` race only if the second begins before the first has committed.
+A row can be committed after one with a later id, and two of `INSERT ... WHERE NOT EXISTS` can race.
 So the relay opens a transaction, and holds back the answer until it has ended that.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from quorate.support.omissions import Omission, OmissionKind
 
-from . import messages
+from . import messages, sql
 from .queries import Trait
 from .statements import Statement
 
-_FIT_FOR_A_BLOCK = frozenset(
-    {"select", "with", "values", "table", "insert", "update", "delete", "merge"}
-    | {"call", "do", "set", "lock", "notify"}
-)
+_FIT_FOR_A_BLOCK = sql.PLAIN | {"call", "do", "set", "lock", "notify", "execute"}
 _RACING = frozenset({Trait.READS, Trait.WRITES})
 
 
@@ -34,25 +31,35 @@ class ImplicitCommit(Statement):
         return "(autocommit)"
 
 
-def needs_own_commit(statement: Statement, traits: frozenset[Trait]) -> bool:
+def needs_own_commit(statement: Statement, traits: frozenset[Trait], rules: int) -> bool:
     """True if a request outside a transaction may race, and means the same within one."""
+    verbs = statement.query.verbs
+    if rules > 2:
+        may_race = Trait.WRITES in traits or "execute" in verbs
+    else:
+        may_race = traits >= _RACING and "execute" not in verbs
     return (
-        traits >= _RACING
+        may_race
         and statement.kinds.endswith((b"Q", b"ES"))
-        and all(command.verb in _FIT_FOR_A_BLOCK for command in statement.query.commands)
+        and verbs <= _FIT_FOR_A_BLOCK
         and not commits_within(statement, traits)
     )
 
 
 def commits_within(statement: Statement, traits: frozenset[Trait]) -> bool:
     """True if a request may end a transaction by a statement of its own, or of a procedure."""
-    verbs = {command.verb for command in statement.query.commands}
+    verbs = statement.query.verbs
     return bool(verbs & {"commit", "end"} or (verbs & {"call", "do"} and Trait.COMMITS in traits))
 
 
-def untried_races(statement: Statement, traits: frozenset[Trait]) -> Iterator[Omission]:
+def untried_races(
+    statement: Statement, traits: frozenset[Trait], routines: Collection[str]
+) -> Iterator[Omission]:
     """Name a request into whose middle another could come in production."""
-    if traits >= _RACING:
-        is_whole = commits_within(statement, traits)
+    query = statement.query
+    has_parts = routines or len(query.commands) > 1 or "do" in query.verbs
+    if traits >= _RACING or (has_parts and traits & {Trait.SCANS, Trait.WRITES}):
+        is_whole = traits >= _RACING and commits_within(statement, traits)
         kind = OmissionKind.UNDIVIDED_TRANSACTION if is_whole else OmissionKind.UNDIVIDED_REQUEST
-        yield kind.of("; ".join(dict.fromkeys(x.verb.upper() for x in statement.query.commands)))
+        verbs = "; ".join(dict.fromkeys(command.verb.upper() for command in query.commands))
+        yield kind.of(" ".join([verbs, *(f"{name}()" for name in sorted(routines))]))

@@ -20,6 +20,7 @@ from .messages import HEADER, encoded, message
 _CLEAR_TEXT = 3
 _MD5 = 5
 _SASL = 10
+_NOT_ADMITTED = "28000"  # by pg_hba.conf
 _CHUNK = 1 << 16
 _NOT_YET = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
 STALL = 2.0
@@ -35,6 +36,7 @@ class Login:
     database: str
     password: str | None = field(default=None, repr=False)
     options: tuple[tuple[str, str], ...] = ()
+    version: int = messages.VERSION
 
 
 class ServerError(Exception):
@@ -58,9 +60,6 @@ class Backend:
         hide(login.password)
         self.login = login
         self.tls = tls.asked_for(login.address)
-        self.link = dial(login.address)
-        self.greeting = b""
-        """The messages with which the server has accepted the login."""
         self.key = b""
         """The process and the secret that a request to cancel must name."""
         self.is_exchanging = False
@@ -68,13 +67,25 @@ class Backend:
         """True if the answer to its last DISCARD ALL has not been read."""
         self.timeouts: dict[str, int] = {}
         """The timeouts with which its sessions begin, once they are known."""
+        try:
+            self._connect(self.tls)
+        except ServerError as error:
+            is_encrypted = isinstance(self.link, ssl.SSLSocket)
+            if not (error.code == _NOT_ADMITTED and is_encrypted and self.tls.mode in tls.OPTIONAL):
+                raise
+            self._connect(tls.TlsSettings("disable"))
+
+    def _connect(self, asked: tls.TlsSettings) -> None:
+        self.link = dial(self.login.address)
+        self.greeting = b""
+        """The messages with which the server has accepted the login."""
         self._buffer = bytearray()
         self._unsent = bytearray()
         self._unread = deque[bytes]()
         self._poll = select.poll()
         self._poll.register(self.link, select.POLLIN)
         try:
-            self.link = tls.secured(self.link, login.address, self.tls)
+            self.link = tls.secured(self.link, self.login.address, asked)
             self.link.setblocking(False)
             self._log_in()
         except BaseException:
@@ -160,7 +171,7 @@ class Backend:
         login = self.login
         parameters = [("user", login.user), ("database", login.database), *login.options]
         listed = "".join(f"{name}\0{value}\0" for name, value in parameters)
-        self.send(message(b"", messages.VERSION.to_bytes(4) + encoded(listed) + b"\0"))
+        self.send(message(b"", login.version.to_bytes(4) + encoded(listed) + b"\0"))
         while True:
             response = self._accepted()
             if response.startswith(b"R") and (method := int.from_bytes(response[HEADER:9])):

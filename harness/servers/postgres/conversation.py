@@ -7,12 +7,14 @@ from collections import deque
 from contextlib import suppress
 from functools import cached_property
 
-from . import autocommit, messages, pool, timeouts
+from quorate.support.omissions import OmissionKind
+
+from . import autocommit, known, messages, pool, sql, timeouts
 from .backend import Backend, ServerError, rows
 from .clock.control import SessionClock
-from .messages import HEADER, decoded
+from .messages import HEADER
 from .monitor import Monitor
-from .queries import Trait, query_of, traits_of
+from .queries import Trait, traits_of
 from .shared import SharedState
 from .statements import Statement, StatementReader, with_edits
 from .transactions import PROBE, PROBE_COLUMN, Transaction, may_hide_writes
@@ -27,10 +29,11 @@ _TERMINATED = "57P01"
 _DEADLOCK = "40P01"
 _LOCK_NOT_AVAILABLE = "55P03"
 _CONTENDED = "40001", _DEADLOCK, _LOCK_NOT_AVAILABLE
-_TROUBLE = "53", "57P0", "58"
-"""The classes of SQLSTATE of a server that lacks resources, shuts down, or cannot use its disk."""
+_TROUBLE = "530", "531", "532", "533", "57P0", "580"
+"""The first signs of the SQLSTATEs of a server that lacks resources, ends, or loses its disk."""
 _THROUGH_TABLES = frozenset({Trait.READS, Trait.WRITES, Trait.TRIES_LOCK})
-_ENDING = "commit", "end", "rollback", "abort", "prepare"
+_LASTING = frozenset({Trait.OUTLASTS_DISCARD, Trait.HOLDS, Trait.LISTENS})
+_ENDING = {"commit", "end", "rollback", "abort", "prepare"}
 
 
 class Conversation:
@@ -50,7 +53,8 @@ class Conversation:
         """The time at which the statement has begun, or has been answered."""
         self.timeout = ""
         """The timeout on whose behalf the statement is being interrupted."""
-        self.has_waited = False
+        self.waits: list[str] = []
+        """For each wait of the statement, its place in the query, if that is known."""
         self.has_ended = False
         self.owes_commit = False
         """True from the transaction that the relay opens until the answer to its end."""
@@ -64,6 +68,7 @@ class Conversation:
         """For each open answer, the messages that complete it, and True if it is for us."""
         self._status = b"I"
         self._is_synced = True
+        self._has_bound = False
         self._is_copying = False
         self._is_probing = False
         self._is_finished = True
@@ -96,7 +101,7 @@ class Conversation:
         """True if the statement that waits needs no further word from the client to commit."""
         if not self.is_waiting or self._owed[-1][0] != b"Z":
             return False
-        verbs = {command.verb for command in self.statement.query.commands}
+        verbs = self.statement.query.verbs
         is_alone = self._status == b"I" and not verbs & {"begin", "start"}
         return is_alone or self.owes_commit or bool(verbs & {"commit", "end"})
 
@@ -107,8 +112,8 @@ class Conversation:
     def may_within(self, trait: Trait) -> bool:
         """True if code that the statement runs within the server may have a trait."""
         query = self.statement.query
-        found = self.monitor.routine_traits(query.calls, with_triggers=True)
-        if "set_config" in query.calls or any(command.verb == "do" for command in query.commands):
+        found = [*self.monitor.routine_traits(query.calls, with_triggers=True).values()]
+        if "set_config" in query.calls or "do" in query.verbs:
             found.append(query.traits)
         return any(trait in traits for traits in found)
 
@@ -125,7 +130,7 @@ class Conversation:
     def accept(self, statement: Statement) -> None:
         """Get ready to send a request."""
         self.statement = statement
-        self.has_waited = False
+        self.waits = []
         self.since = self.shared.clock.now
         self.traits = frozenset()
         self._calls_routine = False
@@ -141,23 +146,23 @@ class Conversation:
         """True if others must be able to run between the next request and its implicit commit."""
         if self._transaction.is_open or self.has_ended or not statement.is_point:
             return False
-        traits = statement.query.traits.union(*self._routines(statement))
-        return autocommit.needs_own_commit(statement, traits)
+        traits = self._reach(statement)[0]
+        return autocommit.needs_own_commit(statement, traits, self.shared.clock.rules)
 
-    def _routines(self, statement: Statement) -> list[frozenset[Trait]]:
-        """The traits of the stored SQL that a statement calls, or reaches through its tables."""
-        calls = statement.query.calls
-        found = self.monitor.routine_traits(calls) if calls else []
-        if stored := self._clock.stored_traits(statement) & _THROUGH_TABLES:
-            found.append(stored)
-        return found
+    def _reach(self, statement: Statement) -> tuple[frozenset[Trait], list[str]]:
+        """The traits of a statement with all stored SQL that it may run, and the functions."""
+        query = statement.query
+        routines = self.monitor.routine_traits(query.calls) if query.calls else {}
+        stored = self._clock.stored_traits(statement) & _THROUGH_TABLES
+        return query.traits.union(stored, *routines.values()), [*routines]
 
     def _foresee(self, statement: Statement) -> None:
         query = statement.query
-        routines = self._routines(statement)
-        self._calls_routine = bool(routines)
-        self.traits = query.traits.union(*routines)
-        statement.omissions += (*autocommit.untried_races(statement, self.traits),)
+        self.traits, routines = self._reach(statement)
+        stored = self._clock.stored_traits(statement)
+        self._history |= stored & _LASTING
+        self._calls_routine = bool(routines or stored & _THROUGH_TABLES)
+        statement.omissions += (*autocommit.untried_races(statement, self.traits, routines),)
         if Trait.SETS_BY_PARAMETER in self.traits:
             self.traits |= traits_of(statement.text)
         self._history |= self.traits
@@ -167,58 +172,57 @@ class Conversation:
             self.monitor.expect_sleep(self.pid)
         if Trait.SLEEPS in self.traits and (not query.sleep_edits or self.may_within(Trait.SLEEPS)):
             statement.name("pg_sleep() within a function, or pg_sleep_until()")
-        for assignment in query.timeouts:  # A later statement of the same query may wait.
-            if assignment.name in self.timeouts.values:
-                self.timeouts.values[assignment.name] = assignment.milliseconds
+        for assignment in query.timeouts:
+            self.timeouts.expect(assignment)
 
     def send(self) -> None:
         """Pass on the request that was accepted."""
         has_failed = self._has_failed
         statement = self.statement
         opens = statement.defers_commit and not self._transaction.is_open
-        kinds = statement.kinds
-        payload = statement.payload
-        has_edits = statement.query.edits or kinds.count(b"P") > 1 or kinds[-1] in b"cf"
-        if has_edits or self._probed_ends():
-            payload = b"".join(map(self._relayed, messages.take_messages(bytearray(payload))))
-        else:
-            self._expect(kinds)
+        payload = b"".join(map(self._relayed, messages.take_messages(bytearray(statement.payload))))
         self._is_finished = False
-        payload = self._clock.with_stand_ins(payload, self.statement.codec)
         settings = self._clock.settings(statement)
         if opens:
             self.owes_commit = True
             settings.append("BEGIN")
+        is_plain = b"B" in statement.kinds and statement.query.verbs <= sql.PLAIN
         if settings and not has_failed:
-            self._ask(*settings, then=payload)
+            self._ask(*settings, then=payload, is_plain=is_plain)
         else:
             self.backend.send(payload)
         self._is_synced &= not self._owed
+        self._has_bound |= b"B" in statement.kinds
 
     def _relayed(self, sent: bytes) -> bytes:
         """Expect the answer to a message, and return what the server gets for it."""
-        codec = self.statement.codec
         self._expect(sent[:1])
         match sent[:1]:
-            case b"P":
-                edits = query_of(decoded(sent[HEADER:].split(b"\0", 2)[1], codec)).edits
-            case b"Q":
-                probes = [(end, end, f";{PROBE}") for end in self._probed_ends()]
-                edits = self.statement.query.edits + probes
+            case b"P" | b"Q":
+                query = self._reader.query(sent)
+                edits = query.edits + self._clock.edits(query.text)
+                if sent.startswith(b"Q"):
+                    edits += [(end, end, f";{PROBE}") for end in self._probed_ends()]
+                return with_edits(sent, edits, self.statement.codec) if edits else sent
             case b"E" if self._probed_ends():
                 self._expect(messages.ASIDE_KINDS, is_hidden=True)
                 return sent + messages.aside(PROBE)
             case b"c" | b"f":
                 return sent + messages.FLUSH  # The client's Sync is a request of its own.
-            case _:
-                return sent
-        return with_edits(sent, edits, codec) if edits else sent
+            case kind if kind not in known.CLIENT_MESSAGES:
+                self._name_message(kind)
+                self._expect(b"S")
+        return sent
+
+    def _name_message(self, kind: bytes) -> None:
+        subject = f"the message {chr(kind[0])!r} of the protocol"
+        self.statement.name(subject, OmissionKind.UNCONTROLLED_SERVER)
 
     def _probed_ends(self) -> list[int]:
         commands = self.statement.query.commands
         if self._transaction.has_written and len(commands) == 1:
             return []
-        is_fetching = any(command.verb in ("fetch", "move") for command in commands)
+        is_fetching = bool(self.statement.query.verbs & {"fetch", "move"})
         calls = self._calls_routine or (is_fetching and Trait.WRITES in self._history)
         return [
             command.end
@@ -251,6 +255,10 @@ class Conversation:
             case b"Z":
                 self._status = response[HEADER:]
                 self._is_synced = True
+                self._has_bound = False
+            case b"C" if Trait.ENDS_PIPELINE in self.statement.query.traits:
+                self._status = self._status.replace(b"E", b"T")  # No Sync need follow a ROLLBACK.
+                self._has_bound = False
             case b"E":
                 response = self._failed(response)
             case b"G":
@@ -258,6 +266,8 @@ class Conversation:
                 self._owed = deque([(completing, False)])  # The server ignores a Sync from now on.
             case b"S":
                 self._reader.note_parameters(response)
+            case _ if kind not in known.SERVER_MESSAGES:
+                self._name_message(kind)
         self._transaction.note(response)
         if isinstance(self.statement, autocommit.ImplicitCommit):
             self.owes_commit = kind != b"Z"
@@ -276,8 +286,8 @@ class Conversation:
         if self.timeout and code in (_CANCELLED, _TERMINATED):
             code, text = timeouts.ERRORS[self.timeout]
             response = messages.error(severity, code, text)
-            self.statement.is_contended |= self.has_waited and not self.statement.query.sleep_edits
-        elif code == _DEADLOCK and self.has_waited and not self.timeout:
+            self.statement.is_contended |= bool(self.waits) and not self.statement.query.sleep_edits
+        elif code == _DEADLOCK and self.waits and not self.timeout:
             self.statement.name("the victim of a deadlock")
         elif code == _LOCK_NOT_AVAILABLE and fields.get("R") == "ProcessInterrupts":
             self.statement.name("a lock_timeout that a function sets")
@@ -303,8 +313,9 @@ class Conversation:
         self.timeout = ""
         self.since = self.shared.clock.now
         self._clock.answered(statement, is_in_transaction=self.is_in_transaction)
-        if statement.commits:
-            self.shared.note_commit(has_defined=self._transaction.has_defined)
+        self.shared.answers += statement.is_point
+        if statement.commits and self._transaction.has_defined:
+            self.shared.forget_routines()
             self._transaction.has_defined = False
         if not (self._has_failed or self._is_copying) and self._may_have_changed_timeouts():
             self.timeouts.read(is_in_transaction=self.is_in_transaction)
@@ -314,16 +325,19 @@ class Conversation:
             self.timeouts.are_used and Trait.RESETS in self.traits
         ):
             return True
-        return self.timeouts.are_local and (
-            not self.is_in_transaction
-            or any(command.verb in _ENDING for command in self.statement.query.commands)
-        )
+        has_ended = not self.is_in_transaction or bool(self.statement.query.verbs & _ENDING)
+        return self.timeouts.are_local and has_ended
 
-    def _ask(self, *statements: str, then: bytes = b"") -> list[list[str]]:
-        """Run statements of ours between two requests. Within a pipeline a Sync would commit."""
-        ending = messages.SYNC if self._is_synced else messages.FLUSH
+    def _ask(self, *statements: str, then: bytes = b"", is_plain: bool = False) -> list[list[str]]:
+        """Run statements of ours between two requests.
+
+        A Sync would commit what a pipeline has done, and free the locks of a Parse. A Flush makes
+        the next statement a later one of a pipeline, which only a plain one does not notice.
+        """
+        syncs = self._is_synced or not (self._has_bound or is_plain)
+        ending = messages.SYNC if syncs else messages.FLUSH
         self.backend.send(b"".join(map(messages.aside, statements)) + ending + then)
-        missing = len(statements) * len(messages.ASIDE_KINDS) + self._is_synced
+        missing = len(statements) * len(messages.ASIDE_KINDS) + syncs
         found = []
         while missing:
             response = self.backend.receive()
@@ -334,10 +348,10 @@ class Conversation:
         return found
 
     def catch_up(self) -> None:
-        """Fetch the notifications of the commits since the last call."""
-        is_behind = Trait.LISTENS in self._history and self._heard_until < self.shared.commits
+        """Fetch the notifications of the requests since the last call."""
+        is_behind = Trait.LISTENS in self._history and self._heard_until < self.shared.answers
         if is_behind and not self.is_in_transaction:
-            self._heard_until = self.shared.commits
+            self._heard_until = self.shared.answers
             self.listen()
 
     def listen(self) -> None:

@@ -29,11 +29,15 @@ _LOOK = (
     "SELECT pg_blocking_pids({0}), pg_safe_snapshot_blocking_pids({0}), "
     f"(SELECT {_TARGET} || mode FROM pg_lock_status() WHERE pid = {{0}} AND NOT granted)"
 )
-_ROUTINES = (
-    "SELECT lower(proname), prorettype = 'trigger'::regtype, pg_get_functiondef(oid) FROM pg_proc "
-    "WHERE oid >= 16384 AND prolang > 13 AND provolatile <> 'i' AND prokind IN ('f', 'p')"
-)
-"""The user's functions and procedures, except those in C."""
+_ROUTINES = """
+SELECT lower(proname), bool_or(prorettype = 'trigger'::regtype), string_agg(CASE prosrc WHEN '' THEN
+    (SELECT string_agg(coalesce(part[1]::oid::regproc || '()', 'insert into'), ' ')
+    FROM regexp_matches(p::text, ':funcid ([0-9]+)|:commandType [2-5]', 'g') AS part)
+    ELSE pg_get_functiondef(oid) END, ' ')
+FROM pg_proc p WHERE oid >= 16384 AND prolang > 13 AND provolatile <> 'i' AND prokind IN ('f', 'p')
+GROUP BY 1
+"""
+"""The user's functions, except those in C. To print a parsed body would lock its tables."""
 _CONFLICTS = {
     "AccessShareLock": ".......X",
     "RowShareLock": "......XX",
@@ -61,8 +65,9 @@ class Monitor:
         self._backend = pool.take(replace(login, options=_OPTIONS))
         self.pid = self._backend.pid
         self.query = self._backend.query
+        timeouts.Timeouts(self._backend, lambda *statements: self.query(";".join(statements)))
         self._sleepers: set[int] = set()
-        self._routines: list[tuple[str, _Routine]] | None = None
+        self._routines: dict[str, _Routine] | None = None
 
     def look(self, pid: int) -> tuple[set[int], str]:
         """The processes for which a backend waits, and the lock. A wait for a snapshot has none."""
@@ -99,29 +104,28 @@ class Monitor:
             self._sleepers.add(pid)
             self.query(sleeps.closing(pid))
 
-    def seconds_of_sleep(self, pid: int) -> float:
-        """The length of the sleep in which a backend waits."""
+    def sleep_of(self, pid: int) -> tuple[float, str]:
+        """The length of the sleep in which a backend waits, and the place of its statement."""
+        seconds, _, place = self.activity(pid, "application_name").partition(" ")
         with suppress(ValueError):  # It is NULL.
-            return max(0.0, float(self.activity(pid, "application_name")))
-        return 0.0
+            return max(0.0, float(seconds)), place
+        return 0.0, ""
 
     def routine_traits(
         self, calls: Iterable[str], *, with_triggers: bool = False
-    ) -> list[frozenset[Trait]]:
+    ) -> dict[str, frozenset[Trait]]:
         """The traits of each of the user's functions that some calls may reach."""
         if self._routines is None:
-            self._routines = [
-                (name, _Routine(calls_in(source.lower()), traits_of(source), is_trigger == "t"))
+            self._routines = {
+                name: _Routine(calls_in(source.lower()), traits_of(source), is_trigger == "t")
                 for name, is_trigger, source in self.query(_ROUTINES)
-            ]
-        names = set(calls)
-        if with_triggers:
-            names.update(name for name, routine in self._routines if routine.is_trigger)
-        while True:
-            reached = [routine for name, routine in self._routines if name in names]
-            if all(routine.calls <= names for routine in reached):
-                return [routine.traits for routine in reached]
-            names.update(*(routine.calls for routine in reached))
+            }
+        known = self._routines
+        triggers = (name for name in known if with_triggers and known[name].is_trigger)
+        reached = [*known.keys() & calls, *triggers]
+        for name in reached:
+            reached += (known[name].calls & known.keys()).difference(reached)
+        return {name: known[name].traits for name in reached}
 
     def forget_routines(self) -> None:
         """Read the functions anew when they are next needed."""

@@ -14,7 +14,7 @@ _BUILT_IN = re.compile(
     "all|and|any|as|cast|coalesce|conflict|count|exists|from|in|join|max|min|not|now|on|or|over"
     "|select|sum|using|values|where"
 )
-_UNNOTICED = "begin", "start", "deallocate"
+_UNNOTICED = {"begin", "start", "deallocate"}
 _CACHED = 10_000  # letters
 
 
@@ -23,13 +23,19 @@ class Trait(Enum):
 
     READS = r"\b(select|perform|merge|using)\b|\bset\b[^;]*?\bfrom\b"
     """It reads other rows than those that it changes."""
+    SCANS = r"\bfrom\b"
     WRITES = r"\b(insert|merge)\s+into\b|\bdelete\s+from\b|\bupdate\s[^;]*?\bset\b"
     COMMITS = r"\b(commit|rollback)\b"
+    ENDS_PIPELINE = r"^\s*(commit|end|rollback|abort|vacuum)\b|\b(re)?index\b.*\bconcurrently\b"
+    """The server treats the next statement of its pipeline as a first one."""
     LISTENS = r"\blisten\s"
     NOTIFIES = r"\bpg_notify\b|\bnotify\s+[\w\"]+\s*[,;]"
     SIGNALS = r"\bpg_(terminate|cancel)_backend\b"
     SLEEPS = r"\bpg_sleep(_for|_until)?\s*\("
-    NAMES_TIMEOUT = r"(lock|statement|session|transaction)_timeout"
+    NAMES_TIMEOUT = (
+        r"(lock|statement|session|transaction)_timeout|\bpg_settings\b|\bshow\s+all\b"
+        r"|\bcurrent_setting\s*\(\s*+[^']"
+    )
     NAMES_LOCK_TIMEOUT = r"\block_timeout"
     COMPUTES_WITH_TIMEOUT = r"(\block|statement|session|transaction)_timeout'\s*\)\s*(::|[=<>!])"
     TRIES_LOCK = r"\bskip\s+locked\b|\bpg_try_advisory|\block_not_available\b"
@@ -84,9 +90,14 @@ class Query:
     timeouts: tuple[timeouts.Assignment, ...]
 
     @cached_property
+    def verbs(self) -> set[str]:
+        """The first words of its commands."""
+        return {command.verb for command in self.commands}
+
+    @cached_property
     def is_unnoticed(self) -> bool:
         """True if it takes neither a lock nor a snapshot."""
-        return bool(self.commands) and all(command.verb in _UNNOTICED for command in self.commands)
+        return bool(self.commands) and self.verbs <= _UNNOTICED
 
     @cached_property
     def edits(self) -> list[sql.Edit]:

@@ -9,12 +9,12 @@ from ..contract import Address, RunClock
 from ..leases import Database, leased
 from . import pool
 from .autocommit import ImplicitCommit
-from .backend import Backend, Login
-from .clock.control import SessionClocks
+from .backend import Login
+from .clock.control import ControlledDatabase, SessionClock
 from .conversation import Conversation
 from .queries import Trait
 from .shared import SharedState
-from .statements import Statement
+from .statements import Statement, StatementReader
 from .waits import Waits
 
 
@@ -24,27 +24,30 @@ class Relay:
     def __init__(self, address: Address, clock: RunClock) -> None:
         self.address = address
         self.clock = clock
-        self.clocks = SessionClocks(clock)
         self.waits = Waits(clock)
         self.shared = SharedState(clock)
         self._orphans: list[Conversation] = []
         self._outlived: set[Conversation] = set()
         """Those for which a statement was waiting to commit when its client died."""
         self._databases: dict[str, Database] = {}
+        self._controlled: dict[str, ControlledDatabase] = {}
         self._leases = ExitStack()
 
-    def backend(self, login: Login) -> Backend:
-        """A backend in the database that this run has for the one of a login."""
+    def attach(self, login: Login, reader: StatementReader) -> Conversation:
+        """Log a client in, to the database that this run has for the one that it names."""
         if login.database not in self._databases:
             lease = leased(Database(self.address, login.database))
             self._databases[login.database] = self._leases.enter_context(lease)
         given = self._databases[login.database]
-        return pool.take(replace(login, address=given.address, database=given.name))
-
-    def attach(self, conversation: Conversation) -> None:
-        """Note a client that has logged in."""
+        backend = pool.take(replace(login, address=given.address, database=given.name))
+        reader.note_parameters(backend.greeting)
+        if login.database not in self._controlled:
+            self._controlled[login.database] = ControlledDatabase(login.database, backend.login)
+        clock = SessionClock(self.clock, self._controlled[login.database])
+        conversation = Conversation(self.shared, backend, reader, clock)
         self.waits.conversations[conversation.pid] = conversation
         self.waits.plan()
+        return conversation
 
     def run(self, conversation: Conversation, statement: Statement) -> None:
         """Let a request go as far as it can."""

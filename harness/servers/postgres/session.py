@@ -6,14 +6,16 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from quorate.harness.outside import note_omission
+from quorate.support.omissions import OmissionKind
 from quorate.support.passwords import hide
 
 from ..contract import Request, Unschedulable
-from . import messages
+from . import known, messages
 from .autocommit import ImplicitCommit
 from .backend import Login, PasswordNeeded, ServerError
 from .conversation import Conversation
-from .messages import HEADER, decoded, encoded, message
+from .messages import HEADER, decoded, message
 from .queries import Trait
 from .relay import Relay
 from .statements import Statement, StatementReader
@@ -103,15 +105,12 @@ class PostgresSession:
     def _start(self, version: int, given: dict[str, str]) -> None:
         if given.get("replication", "off") not in ("off", "false", "no", "0"):
             raise Unschedulable("it opens a replication connection to PostgreSQL")
-        extensions = [name for name in given if name.startswith("_pq_.")]
-        if version != messages.VERSION or extensions:
-            listed = encoded("".join(f"{name}\0" for name in extensions))
-            offer = messages.VERSION.to_bytes(4) + len(extensions).to_bytes(4) + listed
-            self._output.append(message(b"v", offer))
         user = given.pop("user", "")
         database = given.pop("database", "") or user
-        options = tuple(option for option in given.items() if option[0] not in extensions)
-        self._log_in(Login(self._relay.address, user, database, options=options))
+        for subject in known.unknown_in_startup(given):
+            note_omission(OmissionKind.UNCONTROLLED_SERVER.of(subject))
+        options = tuple(given.items())
+        self._log_in(Login(self._relay.address, user, database, options=options, version=version))
 
     def _log_in(self, login: Login) -> None:
         """The client tells us its password, since to ask about locks takes another connection."""
@@ -120,7 +119,7 @@ class PostgresSession:
         try:
             if login in _asks_for_password:
                 raise PasswordNeeded
-            backend = self._relay.backend(login)
+            self._conversation = self._relay.attach(login, self._reader)
         except PasswordNeeded:
             _asks_for_password.add(login)
             self._output.append(_ASK_FOR_PASSWORD)
@@ -130,12 +129,8 @@ class PostgresSession:
             self._output.append(error.response)
             self.has_ended = True
         else:
-            self._reader.note_parameters(backend.greeting)
-            clock = self._relay.clocks.session(login.database, backend)
-            self._conversation = Conversation(self._relay.shared, backend, self._reader, clock)
-            self._relay.attach(self._conversation)
             self._sessions[self._conversation] = self
-            self._output.append(backend.greeting)
+            self._output.append(self._conversation.backend.greeting)
 
     def advance(self) -> bytes:
         """See `ServerSession`."""

@@ -15,7 +15,8 @@ class SharedState:
 
     def __init__(self, clock: RunClock) -> None:
         self.clock = clock
-        self.commits = 0
+        self.answers = 0
+        """The number of requests that have ended, and may have notified a listener."""
         self.prepared: dict[Login, set[str]] = {}
         """The identifiers that the run has given to PREPARE TRANSACTION, as literals."""
         self.traits: set[Trait] = set()
@@ -29,12 +30,10 @@ class SharedState:
             self._monitors[key] = Monitor(login)
         return self._monitors[key]
 
-    def note_commit(self, *, has_defined: bool) -> None:
-        """Note that there may be notifications, and new functions."""
-        self.commits += 1
-        if has_defined:
-            for monitor in self._monitors.values():
-                monitor.forget_routines()
+    def forget_routines(self) -> None:
+        """Note that there may be new functions."""
+        for monitor in self._monitors.values():
+            monitor.forget_routines()
 
     def end(self) -> None:
         """Roll back what the run has left prepared, and give back the monitors."""

@@ -22,6 +22,9 @@ _PARENTHESIS = re.compile(r"[()]")
 _WORD = re.compile(r"\w+")
 _LOWER = str.maketrans("ABCDEFGHIJKLMNOPQRSTUVWXYZ", "abcdefghijklmnopqrstuvwxyz")
 
+PLAIN = frozenset({"select", "with", "values", "table", "insert", "update", "delete", "merge"})
+"""The verbs of the statements that read and write rows."""
+
 Edit = tuple[int, int, str]
 """The start and the end of a part of a text, and its replacement."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import re
 from dataclasses import dataclass, field
 from functools import cache
 
@@ -13,8 +14,8 @@ from . import display, messages, sql
 from .messages import HEADER, decoded, encoded, message
 from .queries import Query, query_of
 
-_LAST = b"QSHFcfpX"
-"""The messages after which a client waits, or is gone."""
+_BATCHED = b"PBDECd"
+"""The messages after which a client neither waits nor is gone."""
 _EXECUTING = frozenset(b"QEFc")
 _ENCRYPTION = messages.TLS_REQUEST, messages.GSS_REQUEST
 _CODECS = {"SJIS": "cp932", "KOI8R": "koi8-r", "KOI8U": "koi8-u"}
@@ -62,10 +63,9 @@ class Statement(Request):
             return "(a call on a large object)"
         return display.statement_text(self.query.text, self.bound, self.prepared.types, self.codec)
 
-    def name(self, uncontrolled: str) -> None:
-        """Say that real time has a part in it."""
-        omission = OmissionKind.SERVER_TIMING.of(uncontrolled)
-        if omission not in self.omissions:
+    def name(self, uncontrolled: str, kind: OmissionKind = OmissionKind.SERVER_TIMING) -> None:
+        """Say that something in it is not controlled: by default, that real time has a part."""
+        if (omission := kind.of(uncontrolled)) not in self.omissions:
             self.omissions += (omission,)
 
 
@@ -75,6 +75,7 @@ class StatementReader:
     def __init__(self) -> None:
         self.has_said_goodbye = False
         self._codec = "utf-8"
+        self._escapes_quotes = False
         self._buffer = bytearray()
         self._has_started = False
         self._batch: list[bytes] = []
@@ -84,9 +85,18 @@ class StatementReader:
         self._portals: dict[bytes, tuple[Prepared, bytes]] = {}
 
     def note_parameters(self, responses: bytes) -> None:
-        """Follow the encoding, which the server reports by ParameterStatus."""
+        """Follow the encoding and the syntax of strings, which come as ParameterStatus."""
         if rest := responses.partition(b"client_encoding\0")[2]:
             self._codec = _codec(rest.partition(b"\0")[0].decode())
+        if rest := responses.partition(b"standard_conforming_strings\0")[2]:
+            self._escapes_quotes = rest.startswith(b"off")
+
+    def query(self, sent: bytes) -> Query:
+        """Read a Query or a Parse message."""
+        text = decoded(sent[_text_of(sent)], self._codec)
+        if self._escapes_quotes:  # The standard spelling is as long, so edits keep their places.
+            text = re.sub(r"(\\\\)|\\'", lambda found: found[1] or "''", text)
+        return query_of(text)
 
     def read(self, data: bytes) -> list[Statement]:
         """The round trips that some more bytes complete."""
@@ -99,7 +109,7 @@ class StatementReader:
                 found.append(self._ended_by(messages.FLUSH))  # Others can run within a pipeline.
             if sent[0] in b"HS" and self._batch and self._batch[-1].startswith(b"d"):
                 continue  # The server ignores these during COPY.
-            if sent[0] in _LAST:
+            if sent[0] not in _BATCHED:
                 found.append(self._ended_by(sent))
             else:
                 self._batch.append(sent)
@@ -133,10 +143,9 @@ class StatementReader:
         name, _, rest = sent[HEADER:].partition(b"\0")
         match sent[:1]:
             case b"Q":
-                statement.prepared = Prepared(query_of(decoded(name, self._codec)))
+                statement.prepared = Prepared(self.query(sent))
             case b"P":
-                text, _, types = rest.partition(b"\0")
-                statement.prepared = Prepared(query_of(decoded(text, self._codec)), types)
+                statement.prepared = Prepared(self.query(sent), rest.partition(b"\0")[2])
                 self._prepared[name] = statement.prepared
             case b"B":
                 source, _, statement.bound = rest.partition(b"\0")
@@ -150,10 +159,14 @@ class StatementReader:
 
 def with_edits(sent: bytes, edits: list[sql.Edit], codec: str) -> bytes:
     """A Query or a Parse message after edits of its text."""
+    part = _text_of(sent)
+    text = encoded(sql.edited(decoded(sent[part], codec), edits), codec)
+    return message(sent[:1], sent[HEADER : part.start] + text + sent[part.stop :])
+
+
+def _text_of(sent: bytes) -> slice:
     start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
-    end = sent.index(0, start)
-    text = sql.edited(decoded(sent[start:end], codec), edits)
-    return message(sent[:1], sent[HEADER:start] + encoded(text, codec) + sent[end:])
+    return slice(start, sent.index(0, start))
 
 
 @cache

@@ -82,6 +82,7 @@ class Timeouts:
         self._ask = ask
         self.values = dict(backend.timeouts)
         self.are_used = False
+        self._extended: set[int] = set()
         self.are_local = False
         """True if the end of the transaction or of a savepoint may change them."""
         self._extend("SESSION")
@@ -89,6 +90,12 @@ class Timeouts:
     def seconds(self, name: str) -> float:
         """The length of a timeout. It is infinite if the timeout is off."""
         return self.values.get(name, 0) / 1000 or math.inf
+
+    def expect(self, assignment: Assignment) -> None:
+        """Note a `SET` that is on its way. A later statement of the same query may wait."""
+        if assignment.name in self.values:
+            self.values[assignment.name] = assignment.milliseconds
+            self._extended.add(assignment.milliseconds)
 
     def read(self, *, is_in_transaction: bool) -> None:
         """Ask for the values. Unlike SELECT, SHOW takes no snapshot."""
@@ -103,18 +110,19 @@ class Timeouts:
         statements = []
         for name in _EXTENDED:
             value = self.values.get(name, 0)
-            if value > _EXTENSION:
+            if value - _EXTENSION in self._extended:
                 self.values[name] -= _EXTENSION
-            elif value:
+            elif 0 < value < _EXTENSION:
+                self._extended.add(value)
                 statements.append(f"SET {scope} {name} = {value + _EXTENSION}")
+        self.are_used |= any(map(self.values.get, _EXTENDED))
         if statements:
-            self.are_used = True
             self._ask(*statements)
 
     def restored(self, row: bytes) -> bytes:
         """A DataRow that shows the program's values in place of the extended ones."""
         own = {}
-        for value in filter(None, self.values.values()):
+        for value in self._extended:
             own[_as_shown(value + _EXTENSION)] = _as_shown(value)
             own[b"%d" % (value + _EXTENSION)] = b"%d" % value
         cells = messages.values(row, HEADER)

@@ -13,7 +13,7 @@ from ..contract import Address, Unschedulable
 from ..links import registered
 from . import messages
 
-_OPTIONAL = "disable", "allow", "prefer"
+OPTIONAL = "disable", "allow", "prefer"
 _VERIFYING = "verify-ca", "verify-full"
 _HANDSHAKE = 30.0  # seconds
 
@@ -74,14 +74,14 @@ def asked_for(address: Address) -> TlsSettings:
 def suffices(used: TlsSettings, address: Address) -> bool:
     """True if a connection that was made earlier meets the present demands for its server."""
     asked = settings.get(address, used)
-    return asked.mode in _OPTIONAL or asked == used
+    return asked.mode in OPTIONAL or asked == used
 
 
 def secured(link: socket.socket, address: Address, asked: TlsSettings) -> socket.socket:
     """Begin TLS on a new connection, if the client and the server agree on it."""
     if isinstance(address, str):
         return link
-    if asked.mode not in (*_OPTIONAL, "require", *_VERIFYING):
+    if asked.mode not in (*OPTIONAL, "require", *_VERIFYING):
         raise Unschedulable(f"it connects to PostgreSQL with the unknown sslmode {asked.mode!r}")
     if asked.channel_binding == "require":
         raise Unschedulable("it sets channel_binding=require, which the relay cannot offer")
@@ -92,7 +92,7 @@ def secured(link: socket.socket, address: Address, asked: TlsSettings) -> socket
     if link.recv(1) == b"S":
         context = asked.context or _context(asked)
         return registered(context.wrap_socket(link, server_hostname=asked.host or address[0]))
-    if asked.mode not in _OPTIONAL:
+    if asked.mode not in OPTIONAL:
         raise ConnectionRefusedError(f"the server has no TLS, and sslmode is {asked.mode}")
     return link
 

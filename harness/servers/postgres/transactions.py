@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 
-from . import display, messages, sql
+from quorate.support.omissions import OmissionKind
+
+from . import display, known, messages, sql
 from .messages import HEADER
 from .queries import Trait
 from .statements import Statement
@@ -99,6 +101,8 @@ class Transaction:
     def _complete(self, tag: str) -> None:
         command = next(self._commands, None) or sql.Command("", "", 0)
         verb = tag.partition(" ")[0]
+        for subject in known.unknown_in_command(tag, command, self._statement.query.text):
+            self._statement.name(subject, OmissionKind.UNCONTROLLED_SERVER)
         self.is_open = True
         self.has_written |= self._notifies and not tag.endswith(" 0")
         outcome = tag.replace("INSERT 0 ", "INSERT ")
@@ -107,6 +111,8 @@ class Transaction:
         elif verb in _COUNTING or self._statement.kinds.endswith(b"c"):
             self.has_written |= not tag.endswith(" 0")
             self._statement.is_in_vain |= tag.endswith(" 0")
+            if not tag.endswith((" 0", " 1")) or verb == "COPY":
+                self._statement.name(verb, OmissionKind.UNDIVIDED_REQUEST)
             if values := self._values():
                 outcome += f": {values}"
         elif verb in ("COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE") or tag == "PREPARE TRANSACTION":
@@ -136,6 +142,7 @@ class Transaction:
         else:
             self.has_written |= tag == "COMMIT PREPARED"
             self._end(is_committed=tag.startswith("COMMIT"))
+            self.is_open = words[-2:] == ["and", "chain"]
 
     def _unwind(self, name: str) -> None:
         while self._savepoints and self._savepoints[-1][0] != name:

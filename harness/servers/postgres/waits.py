@@ -23,6 +23,7 @@ _SIGNAL = 0.5  # in which a backend that waits reacts to the program's signal
 PATIENCE = 10.0  # with a lock of a stranger, and with work beyond a statement_timeout
 
 _SLEEP = "sleep"
+_PINNED = "BufferPin", "BufferCleanup"
 _RACE = "the order of statements that wake together"
 
 
@@ -144,6 +145,11 @@ class Waits:
         """Wait in real time for work, or for a stranger such as autovacuum, but not for ever."""
         if seconds > STALL:
             pausing.resume_all()
+            if runner.monitor.activity(runner.pid, "wait_event") in _PINNED:
+                raise Unschedulable(
+                    "it waits in PostgreSQL for a page that an open cursor has pinned, and the "
+                    "server does not tell whose; close that cursor first"
+                )
         if strangers and seconds > PATIENCE:
             holder = "a prepared transaction" if PREPARED in strangers else "a connection"
             raise Unschedulable(
@@ -164,9 +170,15 @@ class Waits:
             return False
         now = self._clock.now
         wait = Wait(lock, pids)
+        is_asleep = waiter.monitor.pid in pids
+        seconds, place = waiter.monitor.sleep_of(waiter.pid) if is_asleep else (0.0, "")
+        if place and waiter.waits and waiter.waits[-1] not in ("", place):
+            waiter.since = now  # Each statement of a query has the whole timeout.
+            waiter.waits.clear()
+        waiter.waits.append(place)
         wait.ends[timeouts.STATEMENT] = waiter.since + waiter.timeouts.seconds(timeouts.STATEMENT)
-        if waiter.monitor.pid in pids:
-            wait.ends[_SLEEP] = now + waiter.monitor.seconds_of_sleep(waiter.pid)
+        if is_asleep:
+            wait.ends[_SLEEP] = now + seconds
         elif lock:
             for name in (timeouts.DEADLOCK, timeouts.LOCK):
                 wait.ends[name] = now + waiter.timeouts.seconds(name)
@@ -174,7 +186,6 @@ class Waits:
                 waiter.statement.name("a lock_timeout that a function sets")
         self.waiting.pop(waiter, None)
         self.waiting[waiter] = wait
-        waiter.has_waited = True
         return True
 
     def _review(self) -> None:
@@ -239,6 +250,9 @@ class Waits:
     def _time_out(self, due: Conversation, name: str) -> None:
         if name == timeouts.LOCK and due.may_within(Trait.CATCHES):
             due.statement.name("a lock_timeout that a handler in PL/pgSQL may catch")
+        may_be_shared = len(due.statement.query.commands) > 1 and len(due.waits) > 1
+        if name == timeouts.STATEMENT and may_be_shared and "" in due.waits:
+            due.statement.name("a statement_timeout that the statements of one query had to share")
         self.interrupt(due, name)
 
     def interrupt(self, target: Conversation, timeout: str = "") -> None:

@@ -39,7 +39,14 @@ WHERE contypid > 16383 AND attrelid > 16383 AND contype = 'c';
 SELECT 'policy', relname, '', format('ALTER POLICY %I ON %s %s %s', polname, polrelid::regclass,
     'USING (' || pg_get_expr(polqual, polrelid) || ')',
     'WITH CHECK (' || pg_get_expr(polwithcheck, polrelid) || ')')
-FROM pg_policy JOIN pg_class c ON c.oid = polrelid
+FROM pg_policy JOIN pg_class c ON c.oid = polrelid;
+SELECT DISTINCT 'opaque', proname, '', '' FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+WHERE (provolatile = 'v' OR provolatile = 's' AND (pronargs = 0 OR proname ~ '^pg_stat_'))
+AND CASE WHEN p.oid > 16383 THEN lanname NOT IN ('sql', 'plpgsql')
+    ELSE prorettype::regtype::text !~ 'trigger|handler' END
+UNION ALL SELECT 'opaque', relname, '', '' FROM pg_class WHERE oid < 16384 AND relkind = 'v'
+AND relname ~ '^pg_(stat(io)?_|locks|prepared_xacts|replication_)'
+UNION ALL SELECT 'opaque', unnest('{current_catalog, pg_database}'::name[]), '', ''
 """
 _CATALOGS = "attrdef", "proc", "rewrite", "trigger", "constraint", "policy"
 _VERSION = " UNION ALL ".join(f"SELECT xmin FROM pg_{name} WHERE oid > 16383" for name in _CATALOGS)
@@ -63,7 +70,8 @@ AND atttypid = ANY('{timestamp, timestamptz, date}'::regtype[])
 class Definition:
     """Stored SQL, with the statement that defines it anew.
 
-    It runs when a statement names its `owner`: a table, a view or a function.
+    It runs when a statement names its `owner`: a table, a view or a function. An `opaque` one has
+    no SQL: it is native code that its arguments do not decide, or a view of the server's state.
     """
 
     kind: str

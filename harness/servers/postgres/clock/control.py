@@ -8,32 +8,19 @@ from quorate.harness.outside import note_omission
 from quorate.support.omissions import Omission, OmissionKind
 
 from ...contract import RunClock
-from .. import messages, pool
-from ..backend import Backend, Login, ServerError
-from ..messages import HEADER, decoded, encoded
+from .. import pool
+from ..backend import Login, ServerError
+from ..messages import encoded
 from ..queries import Trait
+from ..sql import Edit
 from ..statements import Statement
 from .schema import Column, Reach, Schema, kept_schema, own_schemas
-from .stand_ins import SALT, TICKS, TIME, UUID_FUNCTIONS, rewritten
+from .stand_ins import SALT, TICKS, TIME, UUID_FUNCTIONS, stand_ins
 from .usage import DATE_PARAMETER, SEEDED
 
 _RUNNING = frozenset(b"QBE")  # the messages that plan or run a statement
 _TICKS = 1000  # the microseconds that a statement takes if it calls clock_timestamp()
 _STALE = 0.1  # seconds by which clock_timestamp() may lag without a doubt
-
-
-class SessionClocks:
-    """Makes the clocks of one run's sessions on a server."""
-
-    def __init__(self, clock: RunClock) -> None:
-        self._clock = clock
-        self._databases: dict[str, ControlledDatabase] = {}
-
-    def session(self, database: str, backend: Backend) -> SessionClock:
-        """The clock of a new session, in the database that the program has named."""
-        if database not in self._databases:
-            self._databases[database] = ControlledDatabase(database, backend.login)
-        return SessionClock(self._clock, self._databases[database])
 
 
 class ControlledDatabase:
@@ -79,19 +66,9 @@ class SessionClock:
         self._has_defined = False
         self._has_own_seed = False
 
-    def with_stand_ins(self, payload: bytes, codec: str) -> bytes:
-        """The messages of a request, as the server gets them."""
-        batch = messages.take_messages(bytearray(payload))
-        for index, sent in enumerate(batch):
-            if sent[0] in b"QP":
-                start = HEADER if sent.startswith(b"Q") else sent.index(0, HEADER) + 1
-                end = sent.index(0, start)
-                given = decoded(sent[start:end], codec)
-                if (sql := rewritten(given, self._database.schema.rules)) == given:
-                    continue
-                body = sent[HEADER:start] + encoded(sql, codec) + sent[end:]
-                batch[index] = messages.message(sent[:1], body)
-        return b"".join(batch)
+    def edits(self, sql: str) -> list[Edit]:
+        """The changes that give a query its stand-ins."""
+        return stand_ins(sql, self._database.schema.rules)
 
     def stored_traits(self, statement: Statement) -> frozenset[Trait]:
         """The traits of the schema's views, rules and functions that a statement may reach."""

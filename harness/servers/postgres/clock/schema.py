@@ -13,17 +13,20 @@ from functools import lru_cache, partial
 from quorate.support.omissions import Omission, OmissionKind
 
 from ...leases import Database
+from .. import known
 from ..backend import Backend, ServerError
 from ..queries import Trait, traits_of
+from ..sql import edited
 from . import catalog
 from .catalog import Definition
-from .stand_ins import REPLACED, UUID_FUNCTIONS, Rewriting, rewritten
+from .stand_ins import REPLACED, UUID_FUNCTIONS, Rewriting, stand_ins
 from .tokens import tokens
-from .usage import NOTABLE, SEEDED, Usage, usage_of
+from .usage import LATE_TIME, NOTABLE, SEEDED, Usage, usage_of
 
 _WORD = re.compile(r"\w+")
 _WRITING = frozenset({"insert", "update", "delete", "merge", "copy", "truncate"})
 _EVALUATING = _WRITING | {"select", "values", "table", "call", "do", "execute", "fetch", "refresh"}
+_OWN_NAME = "current_database", "current_catalog", "pg_database"
 _ON_WRITES = "default", "trigger", "constraint", "rule"
 
 
@@ -124,6 +127,8 @@ class Schema:
         own = usage_of(sql, with_definitions=self._is_ours) if words & self._notable else Usage()
         reached = self._reached(own)
         usages = [own, *(self._usages[stored] for stored in reached)]
+        if any(self._usages[late].readings for late in self._reached(Usage(own.late_names))):
+            own.deciding.add(LATE_TIME)
         omissions = [*self._uncontrolled(own, "")]
         for definition in reached:
             omissions += self._left_in(definition)
@@ -168,9 +173,16 @@ class Schema:
         if usage.reads_calendar:
             yield OmissionKind.REAL_DATE.of(f"SQL reads the calendar{where}")
 
+    def _is_unknown(self, name: str) -> bool:
+        if name in _OWN_NAME:  # The run has a copy, under another name than that in the URL.
+            return self._is_ours
+        return not (name in NOTABLE or known.FUNCTIONS.fullmatch(name))
+
     def _left_in(self, definition: Definition) -> Iterator[Omission]:
         usage = self._usages[definition]
         yield from self._uncontrolled(usage, f" in {definition}")
+        if definition.kind == "opaque" and self._is_unknown(definition.owner):
+            yield OmissionKind.UNCONTROLLED_SERVER.of(definition.owner)
         if definition in self._controlled or definition.column:
             return
         calls = {call for call, column in usage.readings if not column}
@@ -219,7 +231,7 @@ def control_schema(backend: Backend) -> partial[Schema]:
     rules = Rewriting(is_ours=True, shadowed=_shadowed(definitions))
     controlled = set()
     for definition in definitions:
-        if (sql := rewritten(definition.sql, rules)) != definition.sql:
+        if (sql := edited(definition.sql, stand_ins(definition.sql, rules))) != definition.sql:
             with suppress(ServerError):  # It is then named, as a materialized view is.
                 backend.query(f"SET LOCAL check_function_bodies = off; {sql}")
                 controlled.add(definition)

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 
-from ..sql import Edit, edited
+from ..sql import Edit
 from .tokens import Phrase, body, phrases
 
 TIME = "quorate.time"
@@ -27,8 +27,10 @@ _SECONDS = f"NULLIF(split_part({_SETTING}, ' ', {{}}), '')::float8"
 _TRANSACTION = f"to_timestamp({_SECONDS.format(1)})"
 _STATEMENT = f"to_timestamp({_SECONDS.format(2)})"
 _COUNT = f"GREATEST(concat('0', current_setting('{TICKS}', true))::int - 1, 0)"
-_LEFT = f"set_config('{TICKS}', {_COUNT}::text, false)::int * interval '1 us'"
-_TICKING = f"to_timestamp({_SECONDS.format(3)}) - {_LEFT}"
+_TICK = f"set_config('{TICKS}', {_COUNT}::text, false)::int"
+_TICKING = f"to_timestamp({_SECONDS.format(3)}) - {_TICK} * interval '1 us'"
+_IN_PARALLEL = re.compile(r"\bparallel\s+(safe|restricted)\b", re.IGNORECASE)
+"""Such a function may change no setting, and so its clock stands still."""
 _DIGITS = f"md5(concat(random(), random(), current_setting('{SALT}', true)))"
 _UUID = f"overlay(overlay({_DIGITS} PLACING '4' FROM 13) PLACING '8' FROM 17)"
 UUID_FUNCTIONS = frozenset({"gen_random_uuid", "uuid_generate_v4", "uuidv4"})
@@ -106,13 +108,15 @@ def _is_a_name(phrase: Phrase, index: int) -> bool:
     return follows_value and phrase.clause in ("select", "returning")
 
 
-def rewritten(sql: str, rules: Rewriting) -> str:
-    """The statements with stand-ins."""
-    return _rewritten(sql, rules) if _MENTION.search(sql.lower()) else sql
+def stand_ins(sql: str, rules: Rewriting) -> list[Edit]:
+    """The edits that give statements their stand-ins."""
+    if not _MENTION.search(sql.lower()):
+        return []
+    return _edits(sql, rules, may_tick=not _IN_PARALLEL.search(sql))
 
 
 @lru_cache(maxsize=1024)
-def _rewritten(sql: str, rules: Rewriting) -> str:
+def _edits(sql: str, rules: Rewriting, *, may_tick: bool) -> list[Edit]:
     parsed = phrases(sql)
     names = {token.name for phrase in parsed for token in phrase.tokens}
     stamped = {column for table, column in rules.stamped if table in names}
@@ -120,14 +124,15 @@ def _rewritten(sql: str, rules: Rewriting) -> str:
     for phrase in parsed if rules.is_ours else outside_definitions(parsed):
         for index, token in enumerate(phrase.tokens):
             if (code := body(sql, phrase, index)) and not _OTHER_LANGUAGE.search(sql):
-                edits.append(
-                    (token.start, token.end, token.tag + rewritten(code, rules) + token.tag)
-                )
+                at = token.start + len(token.tag)
+                inner = _edits(code, rules, may_tick=may_tick)
+                edits += [(at + start, at + end, text) for start, end, text in inner]
             elif (reading := reading_at(phrase, index)) and reading.name not in rules.shadowed:
                 start = phrase.tokens[reading.first].start
                 end = phrase.tokens[reading.last].end
-                edits.append((start, end, _stand_in(sql[start:end], reading, phrase, stamped)))
-    return edited(sql, edits)
+                text = _stand_in(sql[start:end], reading, phrase, stamped)
+                edits.append((start, end, text if may_tick else text.replace(_TICK, _COUNT)))
+    return edits
 
 
 def _stand_in(original: str, reading: Reading, phrase: Phrase, stamped: set[str]) -> str:

@@ -26,6 +26,7 @@ _CALENDAR_FIELD = re.compile(
     r"\b(current_date|current_time|localtime|date_trunc|date_bin|to_char)\b|\bdate \("
     r"|(::|\bas) (date|time|timetz)\b|\b(extract|date_part) \( (?!'?epoch)"
 )
+LATE_TIME = "the time after COMMIT, ROLLBACK or RESET ALL within one request"
 _TYPES = frozenset({"timestamp", "timestamptz", "date", "time", "timetz", "zone"})
 _COMPARING = frozenset({"<", ">", "<=", ">=", "-", "@>", "<@", "between", "overlaps", "age"})
 _QUOTING_CODE = frozenset({"execute", "function", "procedure"})
@@ -57,6 +58,8 @@ class Usage:
     """True if it takes the day or the hour from the clock, and not only a span of time."""
     ends_transaction: bool = False
     outdates_settings: bool = False
+    late_names: set[str] = field(default_factory=set)
+    """Those that follow the statement which outdates the settings."""
 
 
 def usage_of(sql: str, *, with_definitions: bool = True) -> Usage:
@@ -99,8 +102,9 @@ def _read_phrase(phrase: Phrase, usage: Usage) -> None:
     usage.readings |= {(call, names[3] if fills_row else "") for call in calls}
     reads_clock = bool(calls - UUID_FUNCTIONS)
     usage.reads_calendar |= reads_clock and bool(_CALENDAR_FIELD.search(" ".join(names)))
-    if reads_clock and usage.outdates_settings:
-        usage.deciding.add("the time after COMMIT, ROLLBACK or RESET ALL within one request")
+    if usage.outdates_settings:
+        usage.late_names.update(names)
+        usage.deciding.update([LATE_TIME] if reads_clock else [])
     is_ending = is_statement and phrase.text(1) in _ENDING
     usage.ends_transaction |= is_ending and "to" not in names
     usage.outdates_settings |= is_ending or names[1:] == ["reset", "all"]

@@ -1,11 +1,25 @@
-"""Others can run between a request that reads and writes, and its implicit commit."""
+"""Others can run between a request that writes, and its implicit commit."""
 
 import asyncio
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
 
 import pytest
 
+from quorate.checkers.code.interleaving.result import SavedSchedule
+from quorate.harness.event_loop.schedule import LATE, RULES, Schedule, ScheduleDecision
+from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.tests.harness.servers.fixtures import scheduled
-from quorate.tests.harness.servers.postgres.scripts import FIRST, answered, connect, play, psycopg
+from quorate.tests.harness.servers.postgres import lost_update
+from quorate.tests.harness.servers.postgres.scripts import (
+    FIRST,
+    answered,
+    connect,
+    perform,
+    play,
+    psycopg,
+)
 
 asyncpg = pytest.importorskip("asyncpg")
 
@@ -23,7 +37,7 @@ def test_the_commit_is_a_request_of_its_own(url):
         await connection.close()
         return [request.text for request in answered() if request.commits]
 
-    assert scheduled(program) == ["(autocommit)", FIRST]
+    assert scheduled(program) == ["(autocommit)"] * 2
 
 
 def test_a_deferred_constraint_still_fails_the_statement(url):
@@ -67,3 +81,45 @@ def test_a_whole_transaction_in_one_request_is_a_doubt(url):
         return [omission.kind.name for omission in answered()[-1].omissions]
 
     assert scheduled(program) == ["UNDIVIDED_TRANSACTION"]
+
+
+NUMBERED = "INSERT INTO t VALUES (2 + nextval('numbers'))"
+
+
+@pytest.mark.parametrize(
+    "script", [[NUMBERED], [f"PREPARE numbered AS {NUMBERED}", "EXECUTE numbered"]]
+)
+def test_a_row_can_be_committed_after_a_later_one(url, script):
+    async def program():
+        poll = [2, "SELECT array_agg(id) FROM t WHERE id > 2"]
+        scripts = script, [1, *script], poll
+        return (await asyncio.gather(*(perform(url, steps) for steps in scripts)))[2][0]
+
+    commit = ScheduleDecision(f"perform#1 request {len(script) + 1}", LATE, 5)
+    assert scheduled(program) == [3, 4]
+    assert scheduled(program, DelayChooser(Schedule((commit,)))) == [4]
+
+
+def test_a_schedule_of_the_second_rules_repeats_although_commits_were_added(url):
+    saved = SavedSchedule.read(Path(__file__).with_name("rules-2.schedule.json")).schedule
+    program = partial(lost_update.withdraw_twice, url)
+    assert scheduled(program, DelayChooser(saved)) == -1
+    assert scheduled(program, DelayChooser(replace(saved, rules=RULES))) == -2
+
+
+@pytest.mark.parametrize(
+    ("sql", "subjects"),
+    [
+        ("SELECT claim()", ["SELECT claim()"]),
+        ("SELECT 1 FROM t; SELECT 2 FROM t", ["SELECT"]),
+        ("UPDATE t SET n = 1", ["UPDATE"]),
+        (FIRST, []),
+        ("SELECT abs(n) FROM t", []),
+    ],
+)
+def test_the_inside_of_a_request_is_named_as_not_tried(url, sql, subjects):
+    async def program():
+        await perform(url, [sql])
+        return [omission.subject for request in answered() for omission in request.omissions]
+
+    assert scheduled(program) == subjects

@@ -5,7 +5,7 @@ import ssl
 import subprocess
 import sys
 import time
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -63,6 +63,25 @@ def switch_tls(admin, state):
         time.sleep(0.01)
 
 
+@contextmanager
+def refusing_tls(admin):
+    def load(text):
+        before = admin.query("SELECT pg_conf_load_time()")
+        rules.write_text(text)
+        admin.query("SELECT pg_reload_conf()")
+        while admin.query("SELECT pg_conf_load_time()") == before:
+            time.sleep(0.01)
+        pool.close_idle()
+
+    rules = Path(admin.query("SHOW hba_file")[0][0])
+    original = rules.read_text()
+    load(f"hostssl all all all reject\n{original}")
+    try:
+        yield
+    finally:
+        load(original)
+
+
 @pytest.mark.skipif(not shutil.which("openssl"), reason="openssl is not installed")
 def test_tls_is_never_weaker_than_asked(admin, postgres, intercepted, monkeypatch, tmp_path):
     is_secure = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"
@@ -85,6 +104,10 @@ def test_tls_is_never_weaker_than_asked(admin, postgres, intercepted, monkeypatc
             ask("require", root=certificate(tmp_path / "other"))
         script = [f"SELECT '{'x' * 500_000}'", is_secure]
         assert play(postgres, script, sslmode="verify-ca", sslrootcert=root) == [(True, 0)]
+        with refusing_tls(admin):
+            assert ask("prefer") == ask("allow") == "f"
+            with pytest.raises(ServerError, match="pg_hba"):
+                ask("require")
     finally:
         switch_tls(admin, "off")
         pool.close_idle()

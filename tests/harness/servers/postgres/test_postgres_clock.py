@@ -263,6 +263,7 @@ def test_nothing_of_ours_stays_in_the_users_database(kept):
         ("own", "SELECT 'today'::date", "'today'"),
         ("own", "SELECT age(run_at) FROM jobs", "age()"),
         ("own", "RESET ALL; SELECT now()", "within one request"),
+        ("own", "RESET ALL; INSERT INTO jobs DEFAULT VALUES", "within one request"),
         ("own", "SELECT pg_sleep(5), clock_timestamp()", "while its statement waits"),
         ("own", "SELECT dynamic()", "quoted SQL in the function dynamic"),
         ("own", "SELECT pg_snapshot_xmin(pg_current_snapshot())", "pg_snapshot_xmin"),

@@ -98,7 +98,8 @@ def test_outcomes(url):
             with suppress(psycopg.DataError):
                 connection.execute(sql)
 
-    assert {request.text: request.outcome for request in requests(url, work)} == expected
+    found = {request.text: request.outcome for request in requests(url, work)}
+    assert found == expected | {"(autocommit)": "COMMIT"}
 
 
 def test_binary_values(url):

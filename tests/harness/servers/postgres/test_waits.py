@@ -139,7 +139,8 @@ def test_waiters_that_cannot_be_paused_are_named(url, monkeypatch):
     monkeypatch.setattr(pausing, "can_pause", lambda *_: False)
     try:
         play(url, HOLDER, [1, FIRST])
-        play(url, HOLDER, [1, FIRST], [2, FIRST], doubt="wake together")
+        locking = f"{READ} FOR UPDATE"
+        play(url, HOLDER, [1, locking], [2, locking], doubt="wake together")
     finally:
         pool.close_idle()
 
