@@ -77,11 +77,11 @@ class Subscriptions:
         return name if event else keyspace.prefix.encode() + name
 
 
-def is_expiry(frame: bytes) -> bool:
-    """True for a message with the event `expired`."""
+def is_other_event(frame: bytes) -> bool:
+    """True for a message with any keyspace event but `expired`."""
     *_, channel, data = resp.decode(frame)
     event = data if channel.startswith(b"__keyspace@") else channel.rpartition(b":")[2]
-    return bool(event == b"expired")
+    return bool(_EVENT.match(channel) and event != b"expired")
 
 
 def _may_be_event(kind: bytes, name: bytes) -> bool:

@@ -12,7 +12,7 @@ from quorate.support.passwords import hide
 
 from ..contract import Address, Request, RunClock, Unschedulable
 from . import resp, scripts
-from .channels import Subscriptions, is_expiry
+from .channels import Subscriptions, is_other_event
 from .commands import Command, take_commands
 from .keyspace import Keyspace, check_server
 from .polling import PollingDelay
@@ -294,7 +294,8 @@ class RedisSession:
             self._keyspace.listeners[self._hear_expiry] = None
 
     def _hear_expiry(self) -> None:
-        self._output += self._subscriptions.deliver([*filter(is_expiry, self._messages())])
+        frames = [frame for frame in self._messages() if not is_other_event(frame)]
+        self._output += self._subscriptions.deliver(frames)
 
     def advance(self) -> bytes:
         """See `ServerSession`."""

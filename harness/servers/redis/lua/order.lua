@@ -28,7 +28,9 @@ function handlers.hvals(words)
 end
 
 function handlers.sort(words)
-  if option(words, 'by', 3) and is_hashed(words[2]) then note('uncontrolled', 'SORT BY of a set') end
+  if option(words, 'by', 3) and is_hashed(words[2]) then
+    note('uncontrolled', 'SORT BY of a set')
+  end
   return pass(words)
 end
 

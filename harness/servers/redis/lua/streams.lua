@@ -95,7 +95,8 @@ function handlers.xclaim(words)
 end
 
 -- The number of words of each option that may come before the id.
-local widths = {nomkstream = 1, keepref = 1, delref = 1, acked = 1, maxlen = 2, minid = 2, limit = 2}
+local widths = {nomkstream = 1, keepref = 1, delref = 1, acked = 1,
+  maxlen = 2, minid = 2, limit = 2}
 
 function handlers.xadd(words)
   local at = 3

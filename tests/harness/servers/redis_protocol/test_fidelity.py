@@ -165,6 +165,19 @@ def test_events_are_the_servers_own(kept):
     assert "SPOP" in doubted(kept, program)
 
 
+def test_an_expiry_drops_no_other_message(redis_database):
+    def program(client):
+        client.set("session", 1, px=100)
+        with client.pubsub() as subscriber:
+            subscriber.psubscribe("*")
+            servers = here.scheduler.loop.servers
+            with servers.really():  # It is on its way when the key is due.
+                servers.open[0].session._keyspace.monitor.call("PUBLISH", "news", 1)
+            assert ("news", "1") in heard(subscriber)
+
+    named(redis_database, program)
+
+
 def test_a_channel_may_begin_like_an_event(redis_database, kept):
     def program(client):
         with client.pubsub() as subscriber:

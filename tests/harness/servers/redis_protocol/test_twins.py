@@ -6,10 +6,13 @@ import itertools
 import time
 from contextlib import ExitStack
 from random import Random
+from urllib.parse import urlsplit
 
 import pytest
 
+from quorate.harness.servers.protocols import known_servers
 from quorate.harness.servers.redis import resp
+from quorate.harness.servers.redis.server import RedisServer
 from quorate.tests.depth import by_depth, sample
 from quorate.tests.harness.servers.fixtures import scheduled
 from quorate.tests.harness.servers.newest import RELEASES, redis_of
@@ -68,8 +71,12 @@ def play(client, seed, wait):
 
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 @pytest.mark.parametrize("release", RELEASES)
-def test_virtual_time_is_like_bringing_deadlines_forward(redis_database, release, seed):
+def test_virtual_time_is_like_bringing_deadlines_forward(
+    redis_database, monkeypatch, release, seed
+):
     redis_server = redis_of(release)
+    parts = urlsplit(redis_server)  # Only a driver's connections are recognized by themselves.
+    monkeypatch.setitem(known_servers, (parts.hostname, parts.port), RedisServer)
     version = 2 + seed % 2
 
     def bring_forward(seconds):
