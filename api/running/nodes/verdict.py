@@ -9,6 +9,7 @@ from pathlib import Path
 from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
 from quorate.checkers.code.nodes.tester import NodeTester
 from quorate.checkers.result import INTERRUPTED
+from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
 from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
@@ -198,6 +199,8 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.ASSUMED_GUARANTEE.of("order within a connection")
     if options.leases:
         yield OmissionKind.ASSUMED_GUARANTEE.of("clocks in step")
+    for function in dict.fromkeys(provider.function for provider in reset_in_place):
+        yield OmissionKind.OUT_OF_SCOPE.of(f"a fresh database of `{function}` for each run")
     if tester.system.has_files and not options.power_loss:
         yield OmissionKind.NO_POWER_LOSS.of()
     elif tester.system.has_files:

@@ -75,4 +75,6 @@ def test_a_plain_node_may_only_read(writes, tmp_path, monkeypatch):
             with pytest.raises(UsageError, match="a node writes to the database of `postgres_url`"):
                 conform()
         else:
-            assert not conform().counterexamples
+            result = conform()
+            assert not result.counterexamples
+            assert "a fresh database of `postgres_url` for each run" in str(result.omissions)
