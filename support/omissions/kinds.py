@@ -537,6 +537,11 @@ class OmissionKind(BaseKind):
     )
     OWN_THREAD = _DOUBT, "{}", "set `threaded = True` in the adapter"
     THREAD_SWITCHES = _LIMIT, "{}", "add --lines or --library, or use another tool for data races"
+    BRIEF_MAIN_DELAY = (
+        _LIMIT,
+        "the main thread is preempted for at most {} at a time",
+        "move the work that may be late into a thread of its own",
+    )
     UNUSED_LIBRARY = (
         _DOUBT,
         "no line of {} ran while there were several threads",

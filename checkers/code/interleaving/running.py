@@ -37,7 +37,7 @@ from quorate.support.stalls import OVERTIME, ending_within
 from quorate.traces.statements import StatementRow
 
 from .alarm import BLOCKING, SPINS, Alarm
-from .strategies import BaselineRunSize, RandomDelayChooser
+from .strategies import MAIN_DELAY, BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
 Program = Callable[[], Awaitable[Any]]
@@ -327,6 +327,8 @@ def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
         yield from loop.databases.doubts(power_loss=power_loss)
     if power_loss and loop.files.has_written and ZEROS not in faults:
         yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
+    if loop.threads.is_main_traced and loop.threads.started:
+        yield OmissionKind.BRIEF_MAIN_DELAY.of(f"{MAIN_DELAY * 1000:g} ms")
     if line := loop.threads.real_locks.skipped_at:
         text = f"threads do not change at native calls while a real lock may be held ({line})"
         yield OmissionKind.THREAD_SWITCHES.of(text)

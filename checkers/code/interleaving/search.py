@@ -61,6 +61,7 @@ T = TypeVar("T")
 
 TIME_LIMIT = 10.0
 MAX_DELAY = 120.0
+_ONLY_OF_A_PASS = OmissionKind.THREAD_SWITCHES, OmissionKind.BRIEF_MAIN_DELAY, OmissionKind.NO_ZEROS
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind
@@ -670,11 +671,7 @@ class _ScheduleSearch:
             omissions += OmissionKind.UNUSED_LIBRARY.each(sorted({*named} - tally.libraries))
             obstacle = tally.escape if self.is_alone else None
         elif failure is not None:  # what else might have been tried no longer matters
-            omissions = [
-                omission
-                for omission in omissions
-                if omission.kind not in (OmissionKind.THREAD_SWITCHES, OmissionKind.NO_ZEROS)
-            ]
+            omissions = [omission for omission in omissions if omission.kind not in _ONLY_OF_A_PASS]
         if self.shared[1] and failure is None:
             omissions.append(INTERRUPTION)
         usual = tuple(sorted(self.usual or ()))

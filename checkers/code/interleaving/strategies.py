@@ -32,6 +32,8 @@ from quorate.harness.event_loop.servers.faults import ServerUse
 
 SEEDS = 1 << 32
 """The seeds of runs that each seed of a search has."""
+MAIN_DELAY = 0.02
+"""The longest time for which the main thread is preempted."""
 _BREAKS = 3  # of connections to servers in a run, by each kind of fault
 _RANDOM_KILLS = 40
 _CRASHES = 4  # in a run, after which none comes within a turn
@@ -91,7 +93,7 @@ class RandomDelayChooser(DelayChooser):
         self.free = self.free + 1
         if (how := self._at_points.random()) < 0.3:
             return self._within(key, LATE, 0, self._at_points.randint(1, 3))
-        brief = self._at_points.choice((0.001, 0.001, 0.002, 0.02))
+        brief = self._at_points.choice((0.001, 0.001, 0.002, MAIN_DELAY))
         return self._within(key, LATE, brief if how < 0.8 or is_main else self._time())
 
     def event(self, event: PendingEvent) -> ScheduleDecision | None:

@@ -148,8 +148,8 @@ class ThreadScheduler:
         """By the `id` of a driver's lock, the length of the servers' log when it was taken."""
         self.is_main_waiting = False
         self.is_peeking = False
+        self.is_main_traced = False
         self._imports = len(_IMPORTS)
-        self._is_main_traced = False
 
     @property
     def is_importing(self) -> bool:
@@ -229,8 +229,8 @@ class ThreadScheduler:
 
     def trace_main(self) -> None:
         """Lay points at the lines of the loop's thread, also in the functions that it is in."""
-        if self.tracer is not None and not self._is_main_traced:
-            self._is_main_traced = True
+        if self.tracer is not None and not self.is_main_traced:
+            self.is_main_traced = True
             entered = self.tracer()
             for frame, _ in thread_stack(sys._getframe()):
                 frame.f_trace = entered(frame, "call", None)

@@ -177,3 +177,9 @@ def orders_agree(scripts, bound):
 @pytest.mark.parametrize(("scripts", "bound"), [(["ab", "c", "d"], 0), (["(ab)c", "d(e)"], 1)])
 def test_the_orders_are_those_that_a_recursion_finds(scripts, bound):
     assert orders_agree(scripts, bound)
+
+
+def test_a_pass_says_how_long_the_main_thread_was_preempted():
+    limit = "the main thread is preempted for at most 20 ms at a time"
+    assert limit in search(partial(threaded.split_lock, right=True), 4).notes
+    assert limit not in search(threaded.split_lock).notes
