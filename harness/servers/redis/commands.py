@@ -31,6 +31,8 @@ class Command(Request):
     """True if the driver would load the script after a NOSCRIPT, and try again."""
     queued: list[Command] = field(default_factory=list)
     """For EXEC, the commands since MULTI."""
+    is_rejected: bool = False
+    """True if the server would not queue it."""
 
     @cached_property
     def name(self) -> str:

@@ -16,7 +16,7 @@ from ...outside import note_omission
 from ..contract import Address, RunClock, Unschedulable
 from ..leases import Database, leased, partly_provided, provider_of
 from ..turns import turn
-from . import resp, scripts
+from . import permissions, resp, scripts
 from .commands import Command
 from .expiry import SHIFT, Deadlines, if_unchanged
 from .known import CommandInfo
@@ -86,6 +86,7 @@ class Keyspace:
         self._original_events: bytes | None = None
         self._started = 0
         self._held = ExitStack()
+        self._dry_runs = permissions.DryRuns(address, self._held)
 
     @property
     def _microseconds(self) -> int:
@@ -148,6 +149,12 @@ class Keyspace:
             _descriptions[key] = CommandInfo.read(self.monitor, name)
         return _descriptions[key]
 
+    def dry_run(self, command: Command, credentials: list[bytes]) -> bytes:
+        """The server's reply if the command were queued. A throwaway server has no restrictions."""
+        if self.address != self.named_address:
+            return resp.QUEUED
+        return self._dry_runs.reply(command.payload, tuple(credentials))
+
     def judge(self, command: Command, request: Command) -> None:
         """Name all that is not controlled in a command, which may be a part of a request."""
         if (info := self.describe(command.name)).arity:
@@ -192,6 +199,7 @@ class Keyspace:
     def unwrap(self, frame: bytes, number: int, request: Command) -> bytes | None:
         """Act on the notes of a translated script, and return its own reply if it has one."""
         if not (parts := resp.elements(frame)):
+            request.omissions += permissions.doubts(frame)
             return frame
         for note in resp.decode(parts[0]):
             match note:
@@ -201,6 +209,8 @@ class Keyspace:
                     request.omissions += (_OUTSIDE_EXPIRY,)
                 case [b"called", *words]:
                     self.judge(Command(b"", words=words), request)
+                case [b"failed", error]:
+                    request.omissions += permissions.doubts(error)
                 case [b"group", key, group]:
                     self._groups.add((number, key, group))
                 case [b"published"]:

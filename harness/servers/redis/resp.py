@@ -12,6 +12,7 @@ from ..links import dial
 Word = bytes | str | int
 
 OK = b"+OK\r\n"
+QUEUED = b"+QUEUED\r\n"
 _STRINGS = b"$=!"
 _AGGREGATES = b"*~>%"
 _MAP = ord("%")

@@ -15,6 +15,7 @@ from .expiry import SHIFT
 _FOLDER = Path(__file__).with_name("lua")
 _HANDLERS = "expiry", "streams", "order", "sharing"
 _ONE_COMMAND = b"return {notes, handlers[ARGV[1]:lower()](ARGV)}"
+_REBIND = b"function rebind(...) redis, server = ... end"
 LIBRARY_NAME = re.compile(rb'(#!lua [^\n]*?name="?)(\w+)', re.IGNORECASE)
 _NEARBY = 3  # references from a local variable
 _texts: dict[bytes, bytes | None] = {}
@@ -48,7 +49,7 @@ def wrapped(script: bytes) -> bytes:
         shebang, newline, script = script.partition(b"\n")
         shebang += newline
     ending = _joined(*_HANDLERS, "view")
-    return b"%blocal function program(redis, server) %b\nend %b" % (shebang, script, ending)
+    return b"%blocal function program(redis, server, ...) %b\nend %b" % (shebang, script, ending)
 
 
 @lru_cache(maxsize=256)
@@ -57,7 +58,7 @@ def wrapped_library(code: bytes, tag: str) -> bytes:
     shebang, _, body = code.partition(b"\n")
     lines = [
         LIBRARY_NAME.sub(rb"\1%b\2" % tag.encode(), shebang),
-        b"local function library(redis, server) " + body,
+        b"local rebind local function library(redis, server) %b %b" % (_REBIND, body),
         b"end local TAG = '%b' local function translated(ARGV, program)" % tag.encode(),
         _joined(*_HANDLERS, "view") + b"end",
         (_FOLDER / "library.lua").read_bytes(),

@@ -7,14 +7,13 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
-from quorate.support.omissions import OmissionKind
 from quorate.support.passwords import hide
 
 from ..contract import Address, Request, RunClock, Unschedulable
-from . import resp, scripts
+from . import permissions, resp, scripts
 from .channels import Subscriptions, is_other_event
 from .commands import Command, take_commands
-from .keyspace import Keyspace, check_server
+from .keyspace import Keyspace, check_server, refusal
 from .polling import PollingDelay
 from .programs import StoredPrograms
 from .resp import RedisClient, ReplyError
@@ -169,19 +168,27 @@ class RedisSession:
         self._keyspace.expire()
         info = self._keyspace.describe(name)
         is_valid = info.accepts(len(command.words))
+        if name == "RESET":  # The server runs it also in a transaction, and for a subscriber.
+            raise refusal(name)
         if name == "QUIT":
             self.has_ended = True
             return resp.OK
         if self._queued is not None:
             return self._within_multi(command, self._queued, is_valid=is_valid)
         if name.endswith("SUBSCRIBE"):
+            known = len(self._output)
             self._listen(self._subscriptions.request(command))
+            command.omissions += permissions.doubts(bytes(self._output[known:]))
         elif self._subscriptions and self._translator.version == 2:
             self._listen(command.payload)  # The server allows only PING.
         elif name == "MULTI" and is_valid:
             self._queued = []
             return resp.OK
         else:
+            if is_valid and self._translator.may_replace(command):
+                reply = self._keyspace.dry_run(command, self._credentials)
+                if reply.startswith(b"-NOPERM"):
+                    return reply
             translation = self._translator.translate(command, command)
             if is_valid and (blocking := without_timeout(command)):
                 self._block(command, translation, *blocking)
@@ -198,7 +205,12 @@ class RedisSession:
             return b"-ERR WATCH inside MULTI is not allowed\r\n"
         if command.name not in ("EXEC", "DISCARD"):
             queued.append(command)
-            return b"+QUEUED\r\n" if is_valid else self._exchange(command.payload)[0]
+            if is_valid:
+                reply = self._keyspace.dry_run(command, self._credentials)
+            else:
+                [reply] = self._exchange(command.payload)
+            command.is_rejected = reply != resp.QUEUED
+            return reply
         self._queued = None
         self._is_watching = False
         command.queued = queued if command.name == "EXEC" else []
@@ -220,9 +232,11 @@ class RedisSession:
 
         The server runs all that it reads at once, 16 kB, before it turns to another worker.
         """
-        before, *_, reply, after = self._exchange(_COUNT_CHANGES, *frames, _COUNT_CHANGES)
+        before, *queuing, reply, after = self._exchange(_COUNT_CHANGES, *frames, _COUNT_CHANGES)
         command.commits = _CHANGES.findall(resp.checked(before)) != _CHANGES.findall(after)
         self._keyspace.changes += 1
+        for frame in queuing:
+            command.omissions += permissions.doubts(frame)
         return reply
 
     def _exchange(self, *frames: bytes) -> list[bytes]:
@@ -237,8 +251,8 @@ class RedisSession:
     def _answer(self, command: Command, reply: bytes) -> None:
         self._output += reply
         command.note_answer(reply)
-        if reply.startswith(b"-NOPERM") and self._id:  # The translation may be the cause.
-            command.omissions += (OmissionKind.UNCONTROLLED_SERVER.of("the user's permissions"),)
+        if self._id:
+            command.omissions += permissions.doubts(reply)
         if command.name in _GREETINGS and command.name.startswith("CLIENT"):
             command.has_failed = False  # Drivers try these on servers that lack them.
         if command.has_failed or self._queued is not None:

@@ -11,16 +11,20 @@ from functools import partial
 from quorate.support.omissions import OmissionKind
 
 from ..contract import Unschedulable
-from . import resp, scripts
+from ..leases import partly_provided
+from . import permissions, resp, scripts
 from .commands import Command
 from .keyspace import Keyspace, refusal
 from .programs import StoredPrograms
 from .resp import ReplyError
 
 _HARMLESS_ADMINISTRATION = "CONFIG GET", "CLIENT LIST", "CLIENT NO-EVICT"
-_REFUSED = "SWAPDB", "MIGRATE", "RESET", "CLIENT REPLY", "CLIENT TRACKING"
+_REFUSED = "SWAPDB", "MIGRATE", "CLIENT REPLY", "CLIENT TRACKING"
 _SETS = "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP"
 _CHANCE = re.compile(rb"rand|spop", re.IGNORECASE)
+_UNTRANSLATED = re.compile(rb"\b(_G\b|(?:load|loadstring|getfenv)(?=\s*\())")
+"""The ways in which Lua can reach the server's own `redis`."""
+_PROGRAMS = "SCRIPT", "FUNCTION", "EVAL", "FCALL"
 _MOST_WORDS = 3000  # for the stack of Lua
 
 
@@ -77,8 +81,15 @@ class Translator:
         self.number = 0
         self.version = 2
 
+    def may_replace(self, command: Command) -> bool:
+        """True if the server may not see the command itself."""
+        is_handled = command.words[0].lower() in scripts.translations()
+        return is_handled or command.name.startswith(_PROGRAMS)
+
     def translate(self, command: Command, request: Command) -> Translation:
         """Translate a command that is a request, or a part of one."""
+        if command.is_rejected:
+            return Translation(permissions.SPOILER)
         info = self._keyspace.describe(command.name)
         if not info.accepts(len(command.words)):
             return Translation(command.payload)
@@ -105,6 +116,11 @@ class Translator:
                 text = self._programs.script(command, request)
                 verb = b"EVALSHA_RO" if name.endswith("_RO") else b"EVALSHA"
                 called = self._keyspace.load(scripts.wrapped(text))
+            if found := _UNTRANSLATED.search(text):
+                what = f"a script that uses {found[0].decode()}"
+                if self._keyspace.address in partly_provided:  # It could reach other databases.
+                    raise refusal(what)
+                request.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(what),)
             if not request.is_urgent:
                 request.omissions += (OmissionKind.UNDIVIDED_SCRIPT.of(name),)
             return self._in_lua([verb, called, keys, *rest], text, command, request)
@@ -135,10 +151,10 @@ class Translator:
         return self._in_lua(call, words[0], command, request)
 
     def _with_database(self, command: Command) -> Translation | None:
-        index = command.option(b"DB", 3) if command.name == "COPY" else -1
-        if index is None or not command.words[index].isdigit():
+        options = command.words[3:] if command.name == "COPY" else command.words[-1:]
+        if not (numbers := [word for word in options if word.isdigit()]):
             return None
-        number = int(command.words[index])
+        number = int(numbers[-1])  # COPY takes the last of several.
         try:
             self._keyspace.lease(number)
         except ReplyError as error:

@@ -10,12 +10,15 @@ from contextlib import AbstractContextManager, ExitStack, closing, contextmanage
 
 from quorate.support.errors import UsageError
 from quorate.support.keeper import family, kept
+from quorate.support.omissions import OmissionKind
 from quorate.support.stalls import excused
 
+from ...outside import OutsideRecord, current_record, note_omission
 from ..contract import Address, Unschedulable
 from ..leases import Database, in_turn, partly_provided
 from ..protocols import known_servers
-from ..redis.resp import OK, RedisClient, ReplyError, encode
+from ..redis.keyspace import EVENTS
+from ..redis.resp import OK, RedisClient, ReplyError, encode, pairs
 from ..redis.server import RedisServer
 from ..turns import free_number, turn
 from .throwaway import redis_server
@@ -25,6 +28,7 @@ __tracebackhide__ = True  # for pytest
 
 _ANSWERING = 30.0  # seconds
 _CLEAR_SERVER = encode("FLUSHALL"), encode("SCRIPT", "FLUSH"), encode("FUNCTION", "FLUSH")
+_OWN_SETTINGS = b"port", b"dir", b"logfile", b"pidfile", EVENTS  # The relay passes on the last.
 
 
 class _Target:
@@ -67,6 +71,13 @@ class _Target:
         resolved = {str(found[4][0]) for found in socket.getaddrinfo(host, port)}
         return {(name, port) for name in (host, *resolved)}
 
+    def settings(self) -> set[tuple[bytes, bytes]]:
+        """Each name and value that two throwaway servers have in common, or none if it is gone."""
+        with excused(), suppress(OSError, ReplyError), closing(self.connect()) as client:
+            found = pairs(client.call("CONFIG", "GET", "*")).items()
+            return {(name, value) for name, value in found if name not in _OWN_SETTINGS}
+        return set()
+
     def clear(self, *commands: bytes) -> None:
         """Run commands, of which the first must succeed. Raises Unschedulable."""
         with excused():
@@ -103,6 +114,7 @@ class ThrowawayRedis:
         self._servers: dict[int, _Target] = {}
         self._last_server = 0
         self._accepted_changes = 0
+        self._compared_for: OutsideRecord | None = None
         self._lent: dict[tuple[int, object], Address] = {}
         known_servers[self._named.address] = RedisServer
 
@@ -137,6 +149,11 @@ class ThrowawayRedis:
             self._last_server = number
             server = self._server(number)
             server.clear(encode("FLUSHALL"))  # The relay keeps a run's scripts itself.
+            if self._compared_for is not current_record():
+                self._compared_for = current_record()
+                for name, _ in sorted(self._named.settings() - server.settings()):
+                    what = f"the setting {name.decode()}, which no run inherits"
+                    note_omission(OmissionKind.UNCONTROLLED_SERVER.of(what))
             self._lent[borrower] = server.address
             try:
                 yield Database(server.address, asked.name)

@@ -3,20 +3,33 @@
 -- The reply is {notes for keyspace.py, the reply for the client}.
 
 local run = cjson.decode(table.remove(ARGV))
-local call, try = redis.call, redis.pcall
 local notes = {}
 local handlers = {}
 math.randomseed(run.seed)
 
 local function note(...) notes[#notes + 1] = {...} end
-local function pass(words) return try(unpack(words)) end
 local function digits(number) return string.format('%.0f', number) end
 local function failed(reply) return type(reply) == 'table' and reply.err end
 
+local function try(...)
+  local reply = redis.pcall(...)
+  if failed(reply) then note('failed', reply.err) end
+  return reply
+end
+
+local function checked(reply) return failed(reply) and error(reply) or reply end
+local function call(...) return checked(try(...)) end
+local function pass(words) return try(unpack(words)) end
+
+-- A handler asks this before it sends other commands in place of the given one, which has its key.
+local function is_forbidden(words)
+  return select(2, pcall(redis.acl_check_cmd, unpack(words))) ~= true
+end
+
 -- Words that are no integers, or absurdly large, are left for the server to judge.
 local function integer(word)
-  local number = word and word:match('^-?%d+$') and tonumber(word)
-  return number and math.abs(number) < 2^53 and number
+  local number = tonumber(word or '')
+  return number and math.abs(number) < 2^53 and digits(number) == word and number
 end
 
 local function option(words, name, first, step)

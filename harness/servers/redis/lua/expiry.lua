@@ -34,7 +34,7 @@ end
 local function setting(unit)
   return function(words)
     local amount = integer(words[3])
-    if #words ~= 4 or not amount or amount <= 0 then return pass(words) end
+    if #words ~= 4 or not amount or amount <= 0 or is_forbidden(words) then return pass(words) end
     return try('set', words[2], words[4], 'pxat', deadline(words[2], unit, amount))
   end
 end
@@ -42,7 +42,7 @@ end
 local function expiring(unit)
   return function(words)
     local amount = integer(words[3])
-    if not amount then return pass(words) end
+    if not amount or is_forbidden(words) then return pass(words) end
     local stored = words[4] and call('pexpiretime', words[2]) or 0
     if stored > 0 and not is_shifted(stored) then -- GT and LT must compare real times.
       note('read', stored)
@@ -55,7 +55,7 @@ end
 local function reading(unit)
   return function(words)
     local stored = try('pexpiretime', unpack(words, 2))
-    if failed(stored) or stored < 0 then return pass(words) end
+    if failed(stored) or stored < 0 or is_forbidden(words) then return pass(words) end
     note('read', stored)
     if not is_shifted(stored) then return pass(words) end
     return math.floor((stored - SHIFT - units[unit][2]) / units[unit][1] + 0.5)

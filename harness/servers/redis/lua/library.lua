@@ -7,8 +7,8 @@ function view.register_function(name, callback)
   local given = callback and {function_name = name, callback = callback} or name
   local original = given.callback
   local function run(keys, arguments)
-    return translated(arguments, function(current)
-      setmetatable(view, {__index = current})
+    return translated(arguments, function(...)
+      rebind(...)
       return original(keys, arguments)
     end)
   end

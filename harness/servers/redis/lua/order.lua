@@ -21,7 +21,7 @@ function handlers.hgetall(words)
 end
 
 function handlers.hvals(words)
-  if not is_hashed(words[2]) then return pass(words) end
+  if not is_hashed(words[2]) or is_forbidden(words) then return pass(words) end
   local values = handlers.keys({'hkeys', unpack(words, 2)})
   for at, field in ipairs(values) do values[at] = call('hget', words[2], field) end
   return values
@@ -67,7 +67,8 @@ handlers.sscan = scanning(3, 1)
 handlers.hscan = scanning(3, 2)
 handlers.zscan = scanning(3, 2)
 
-function handlers.randomkey()
+function handlers.randomkey(words)
+  if is_forbidden(words) then return pass(words) end
   local keys = handlers.keys({'keys', '*'})
   return #keys > 0 and keys[math.random(#keys)]
 end
@@ -80,7 +81,7 @@ local function drawing(removes)
     end
     local members = handlers.keys({'smembers', words[2]})
     local count = integer(words[3] or '1')
-    if #members == 0 or #words > 3 or not count or (removes and count < 0) then
+    if #members == 0 or #words > 3 or not count or (removes and count < 0) or is_forbidden(words) then
       return pass(words)
     end
     local drawn = {}

@@ -1,10 +1,14 @@
 -- Channels and databases, of which the server also has those of others.
 
-function handlers.publish(words)
-  if run.prefix ~= '' and (words[2] or ''):match('^__key%a+@') then
-    note('uncontrolled', 'a message on a channel of keyspace events')
+local function in_server(channel)
+  if run.prefix ~= '' and channel:match('^__key%a+@') then
+    note('uncontrolled', 'a channel of keyspace events')
   end
-  words[2] = words[2] and run.prefix .. words[2]
+  return run.prefix .. channel
+end
+
+function handlers.publish(words)
+  words[2] = words[2] and in_server(words[2])
   local receivers = pass(words)
   if not failed(receivers) and receivers > 0 then note('published') end
   return receivers
@@ -14,7 +18,7 @@ handlers.spublish = handlers.publish
 
 function handlers.pubsub(words)
   if #words == 2 and words[2]:lower():match('channels$') then words[3] = '*' end
-  for at = 3, #words do words[at] = run.prefix .. words[at] end
+  for at = 3, #words do words[at] = in_server(words[at]) end
   local reply = pass(words)
   if #words < 3 then return reply end
   for at, cell in ipairs(reply) do
@@ -24,6 +28,7 @@ function handlers.pubsub(words)
 end
 
 function handlers.flushall(words)
+  if is_forbidden(words) then return pass(words) end
   local reply = try('flushdb', unpack(words, 2))
   if failed(reply) then return reply end
   note('flushed')

@@ -19,38 +19,57 @@ local function least_idle(word)
   return digits(real_now() - stamp(idle) - SCALE / 2)
 end
 
-local function restamp(key, group, changed)
+-- Yields the id, the consumer and the time of delivery of each pending entry.
+local function pending(key, group, ...)
+  local entries = try('xpending', key, group, '-', '+', '1000000000', ...)
   local now = real_now()
-  for _, entry in ipairs(try('xpending', key, group, '-', '+', '1000000000')) do
-    local id, consumer, idle = unpack(entry)
-    local delivery = idle >= 0 and changed(now - idle) -- XNACK leaves no time.
-    if delivery and call('xrange', key, id, id)[1] then -- A claim drops a deleted entry.
-      call('xclaim', key, group, consumer, 0, id, 'time', digits(delivery), 'justid')
+  local at = 0
+  return function()
+    repeat at = at + 1 until not entries[at] or entries[at][3] >= 0 -- XNACK leaves no time.
+    if entries[at] then return entries[at][1], entries[at][2], now - entries[at][3] end
+  end
+end
+
+local function restamp(key, group, consumer, id, delivery)
+  return call('xrange', key, id, id)[1] -- A claim drops a deleted entry.
+    and call('xclaim', key, group, consumer, 0, id, 'time', digits(delivery), 'justid')
+end
+
+-- A group with deliveries from before the run is somebody else's, and keeps its real times.
+local function is_foreign(key, group)
+  for _, _, delivery in pending(key, group) do
+    if delivery > REAL and delivery < run.started then
+      note('uncontrolled', 'an entry that was delivered before the run')
+      return true
     end
   end
 end
 
-local function adopt_deliveries(key, group)
+local function adopt_deliveries(key, group, consumer)
+  if is_foreign(key, group) then return end
   note('group', key, group)
   if stamp(0) > REAL then note('uncontrolled', 'idle times after 16 days') end
-  restamp(key, group, function(delivery)
-    if delivery > REAL and delivery < run.started - SCALE then
-      note('uncontrolled', 'an entry that was delivered before the run')
+  for id, _, delivery in pending(key, group, consumer) do
+    if delivery > REAL and not restamp(key, group, consumer, id, stamp(0)) then
+      note('uncontrolled', 'the idle time of a deleted entry')
     end
-    return delivery > REAL and stamp(0)
-  end)
+  end
 end
 
 function handlers.adopt_deliveries(words)
-  local group = words[option(words, 'group', 2)]
+  local group = option(words, 'group', 2)
   local first = option(words, 'streams', 5)
-  for at = first, (first + #words) / 2 do adopt_deliveries(words[at], group) end
+  for at = first, (first + #words) / 2 do
+    adopt_deliveries(words[at], words[group], words[group + 1])
+  end
 end
 
 function handlers.restore_deliveries(words)
-  restamp(words[2], words[3], function(delivery)
-    return delivery < REAL and real_now() - idle_since(delivery)
-  end)
+  for id, consumer, delivery in pending(words[2], words[3]) do
+    if delivery < REAL then
+      restamp(words[2], words[3], consumer, id, real_now() - idle_since(delivery))
+    end
+  end
 end
 
 function handlers.xreadgroup(words)
@@ -60,8 +79,7 @@ function handlers.xreadgroup(words)
 end
 
 function handlers.xpending(words)
-  if #words < 6 then return pass(words) end
-  adopt_deliveries(words[2], words[3])
+  if #words < 6 or is_foreign(words[2], words[3]) then return pass(words) end
   if words[4]:lower() == 'idle' then words[5] = least_idle(words[5]) end
   local now = real_now()
   local entries = pass(words)
@@ -71,16 +89,8 @@ function handlers.xpending(words)
   return entries
 end
 
-function handlers.xautoclaim(words)
-  if #words < 6 then return pass(words) end
-  adopt_deliveries(words[2], words[3])
-  words[5] = least_idle(words[5])
-  local reply = pass(words)
-  adopt_deliveries(words[2], words[3])
-  return reply
-end
-
 function handlers.xclaim(words)
+  if #words < 6 or is_foreign(words[2], words[3]) then return pass(words) end
   for at = 7, #words - 1 do
     local name = words[at]:lower()
     local amount = integer(words[at + 1])
@@ -91,8 +101,13 @@ function handlers.xclaim(words)
       words[at + 1] = digits(delivery)
     end
   end
-  return handlers.xautoclaim(words)
+  words[5] = least_idle(words[5])
+  local reply = pass(words)
+  adopt_deliveries(words[2], words[3], words[4])
+  return reply
 end
+
+handlers.xautoclaim = handlers.xclaim
 
 -- The number of words of each option that may come before the id.
 local widths = {nomkstream = 1, keepref = 1, delref = 1, acked = 1,

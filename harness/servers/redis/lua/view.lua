@@ -59,13 +59,11 @@ function view.pcall(...)
   return in_version_3(reply, shapes[name])
 end
 
-function view.call(...)
-  local reply = view.pcall(...)
-  if failed(reply) then error(reply) end
-  return reply
-end
+function view.call(...) return checked(view.pcall(...)) end
+
+local given = setmetatable({}, {__index = view, __newindex = redis}) -- It is read-only.
 
 local _, reply = xpcall(
-  function() return program(view, view) end,
+  function() return program(given, redis.VALKEY_VERSION and given) end, -- Valkey has `server`.
   function(problem) return {err = failed(problem) or 'ERR ' .. tostring(problem)} end)
 return {notes, reply}

@@ -6,9 +6,11 @@ import pytest
 
 from quorate.harness.event_loop.scheduler import here
 from quorate.harness.outside import recording
+from quorate.harness.servers.leases import providers
 from quorate.harness.servers.redis.commands import Command
 from quorate.harness.servers.redis.expiry import SHIFT
 from quorate.harness.servers.redis.known import CommandInfo
+from quorate.harness.servers.setup.redis import NamedRedis
 from quorate.support.omissions import OmissionKind
 from quorate.tests.harness.servers.fixtures import scheduled, scheduled_run
 from quorate.tests.harness.servers.newest import RELEASES, redis_of
@@ -295,3 +297,177 @@ def test_a_missing_right_is_named(kept, plain):
     found = scheduled_run(lambda: redis.from_url(url).set("a", 1))
     assert "a command that Quorate needs" in str(found.ending)
     assert "'info'" in str(found.ending)
+
+
+def outcome(function, *arguments):
+    try:
+        return function(*arguments)
+    except redis.ResponseError as error:
+        return type(error)
+
+
+def send(client, way, text):
+    start = ["EVAL", "return redis.call(unpack(ARGV))", 0] if way == "script" else []
+    pipeline = client.pipeline(way == "multi").delete("other")
+    return pipeline.execute_command(*start, *text.split()).execute()
+
+
+@pytest.mark.parametrize("way", ["plain", "multi", "script"])
+@pytest.mark.parametrize(
+    "text", ["FLUSHALL", "EXPIRE set 0", "SETEX set 9 a", "SPOP set", "TTL set", "RANDOMKEY"]
+)
+def test_a_forbidden_command_is_refused_as_by_the_server(kept, plain, way, text):
+    url = as_user(kept, plain, f"+@all -@admin -{text.split()[0]}")
+
+    def program():
+        with redis.from_url(url) as client:
+            client.pipeline().set("other", 1).sadd("set", 1).pexpireat("set", 10**13).execute()
+            return outcome(send, client, way, text), client.exists("other"), client.scard("set")
+
+    assert scheduled(program) == program()
+
+
+@pytest.mark.parametrize(
+    ("rules", "program"),
+    [
+        ("resetchannels &news", lambda client: client.publish("news", 1)),
+        ("resetchannels &news", lambda client: client.client().execute_command("SUBSCRIBE news")),
+        ("-pexpiretime", lambda client: client.pipeline().set("a", 1, ex=5).ttl("a").execute()),
+        ("-pexpiretime", lambda client: client.pipeline().expire("a", 5, nx=True).execute()),
+        ("-echo", lambda client: client.eval("pcall(redis.call, 'set', 'a', 1)", 0)),
+        ("-multi", lambda client: client.set("a", 1, ex=5)),
+    ],
+)
+def test_a_right_that_only_the_relay_needs_is_a_doubt(kept, plain, rules, program):
+    url = as_user(kept, plain, f"+@all {rules}")
+    assert "permissions" in doubted(url, lambda client: outcome(program, client))
+
+
+def test_a_full_server_refuses_a_command_as_it_is_queued(kept, plain):
+    def program(client):
+        assert outcome(client.pipeline().set("a", 1).execute) is redis.OutOfMemoryError
+
+    plain.config_set("maxmemory", 1)
+    try:
+        named(kept, program)
+    finally:
+        plain.config_set("maxmemory", 0)
+
+
+def test_a_setting_that_no_run_gets_is_a_doubt(redis_database):
+    with redis.from_url(redis_database) as outside:
+        outside.config_set("maxmemory", 10**9)
+        try:
+            assert "maxmemory" in doubted(redis_database, redis.Redis.dbsize)
+        finally:
+            outside.config_set("maxmemory", 0)
+    assert not doubted(redis_database, redis.Redis.dbsize)
+
+
+@pytest.mark.parametrize("is_older", [True, False])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "XPENDING jobs workers - + 9",
+        "XREADGROUP GROUP workers bob STREAMS jobs >",
+        "XAUTOCLAIM jobs workers bob 9000000 0",
+    ],
+)
+def test_the_deliveries_of_others_keep_their_times(kept, plain, text, is_older):
+    idle = 3_600_000 if is_older else 0
+
+    def prepare():
+        plain.xclaim("jobs", "workers", "ann", 0, [deliver(plain)], idle=idle)
+        plain.xadd("jobs", {"n": 2})
+
+    def is_unchanged():
+        [pending] = plain.xpending_range("jobs", "workers", "-", "+", 1)
+        return idle <= pending["time_since_delivered"] < idle + 600_000
+
+    def program(client):
+        really = here.scheduler.loop.servers.really
+        client.dbsize()
+        if not is_older:
+            with really():
+                prepare()
+        client.response_callbacks.clear()
+        client.execute_command(*text.split())
+        with really():
+            assert is_unchanged()
+
+    if is_older:
+        prepare()
+    assert ("before the run" in doubted(kept, program)) == is_older
+    assert is_unchanged()
+
+
+@pytest.mark.parametrize(
+    ("texts", "doubt"),
+    [
+        ("EVAL _G.redis.call('set','a',1,'px',50) 0", "_G"),
+        ("EVAL loadstring('redis.call(\"time\")')() 0", "loadstring"),
+        ("PUBSUB NUMSUB __keyevent@0__:expired", "keyspace events"),
+        (
+            "XADD jobs * n 2|XREADGROUP GROUP workers bob STREAMS jobs >|XTRIM jobs MAXLEN 0",
+            "deleted",
+        ),
+    ],
+)
+def test_what_the_translation_misses_is_a_doubt(kept, texts, doubt):
+    def program(client):
+        deliver(client)
+        pipeline = client.pipeline()
+        for text in texts.split("|"):
+            pipeline.execute_command(*text.split())
+        pipeline.execute()
+
+    assert doubt in doubted(kept, program)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "return server.call('ping')",
+        "redis.call = nil",
+        "return redis.call('expire', 'a', '007')",
+        "return early.call('ping')",
+        "return redis.call('ping')",
+    ],
+)
+def test_lua_fails_where_it_fails_in_the_server(kept, body):
+    library = "#!lua name=corner\nlocal early = redis redis.register_function('corner', function() "
+
+    def program():
+        with redis.from_url(kept) as client:
+            client.function_load(f"{library}{body} end)")
+            found = outcome(client.fcall, "corner", 0)
+            client.function_delete("corner")
+            return found, outcome(client.eval, f"local given = ... {body}", 0)
+
+    assert scheduled(program) == program()
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        "SET a 1|COPY a licence DB 5 DB 0 REPLACE",
+        "SUBSCRIBE news|RESET|DEL licence",
+        "EVAL _G.redis.call('flushall') 0",
+    ],
+)
+def test_no_run_leaves_a_named_database(request, texts):
+    url = redis_of("installed", "named by a test")
+    provider = NamedRedis(url.removesuffix("0") + "5")
+    providers.append(provider)
+    request.addfinalizer(lambda: providers.remove(provider))
+
+    def program():
+        with redis.from_url(provider.url, protocol=2).client() as client:
+            for text in texts.split("|"):
+                client.execute_command(*text.split())
+
+    with redis.from_url(url) as owner:
+        owner.set("licence", "abc")
+        ending = scheduled_run(program).ending
+        assert owner.get("licence") == b"abc"
+    assert ending.kind.value == "escaped"
