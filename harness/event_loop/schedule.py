@@ -23,7 +23,8 @@ RULES = 3
 
 In version 1, native calls and the callbacks of futures are no points, and any call wakes a loop.
 A host does not die at commits to SQLite, and loses only what its own call has changed.
-Up to version 2, a request to PostgreSQL in autocommit has a separate commit only if it also reads.
+Up to version 2, a request to PostgreSQL in autocommit has a separate commit only if it also reads,
+and the last statement of a pipeline has none.
 """
 
 

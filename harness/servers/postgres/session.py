@@ -48,7 +48,7 @@ class PostgresSession:
         self._relay = relay
         self._sessions = sessions
         self._waits = relay.waits
-        self._reader = StatementReader()
+        self._reader = StatementReader(relay.clock.rules)
         self._conversation: Conversation | None = None
         self._output: list[bytes] = []
         self.is_waiting = False

@@ -72,7 +72,8 @@ class Statement(Request):
 class StatementReader:
     """Follows one client's messages, and its prepared statements."""
 
-    def __init__(self) -> None:
+    def __init__(self, rules: int) -> None:
+        self._rules = rules
         self.has_said_goodbye = False
         self._codec = "utf-8"
         self._escapes_quotes = False
@@ -104,8 +105,11 @@ class StatementReader:
         if not self._has_started:
             return self._opening()
         found = []
-        for sent in messages.take_messages(self._buffer):
-            if self._batch_executes and sent[0] in b"PBQE":
+        arrived = messages.take_messages(self._buffer)
+        is_pipeline = self._sync_may_commit or sum(sent[0] in b"EQ" for sent in arrived) > 1
+        beginning = b"PBQES" if is_pipeline and self._rules > 2 else b"PBQE"
+        for sent in arrived:
+            if self._batch_executes and sent[0] in beginning:
                 found.append(self._ended_by(messages.FLUSH))  # Others can run within a pipeline.
             if sent[0] in b"HS" and self._batch and self._batch[-1].startswith(b"d"):
                 continue  # The server ignores these during COPY.

@@ -11,7 +11,7 @@ from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.harness.event_loop.schedule import LATE, RULES, Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.tests.harness.servers.fixtures import scheduled
-from quorate.tests.harness.servers.postgres import lost_update
+from quorate.tests.harness.servers.postgres import lost_update, twin
 from quorate.tests.harness.servers.postgres.scripts import (
     FIRST,
     answered,
@@ -123,3 +123,14 @@ def test_the_inside_of_a_request_is_named_as_not_tried(url, sql, subjects):
         return [omission.subject for request in answered() for omission in request.omissions]
 
     assert scheduled(program) == subjects
+
+
+@pytest.mark.parametrize(("rules", "last"), [(2, NUMBERED), (RULES, "(end of the pipeline)")])
+def test_the_last_statement_of_a_pipeline_is_apart_from_its_commit(url, rules, last):
+    def program():
+        with psycopg.connect(url, autocommit=True) as connection:
+            twin.pipeline(connection, [("SELECT 1", 0), (NUMBERED, 0)])
+            twin.pipeline(connection, [(NUMBERED, 0)] * 2, syncs_each=True)
+        return [request.text for request in answered() if request.commits]
+
+    assert scheduled(program, DelayChooser(Schedule(rules=rules))) == [last] * 3

@@ -164,9 +164,9 @@ def _send_with_psycopg(connection, way, statements):
             copy.write(_lines(n))
     elif way == "pipeline":
         # The driver raises whichever error it reads first, and that depends on the server's speed.
-        return _pipeline(connection, statements)
+        return pipeline(connection, statements)
     elif way == "many":
-        return _pipeline(connection, statements, syncs_each=n % 2)
+        return pipeline(connection, statements, syncs_each=n % 2)
     elif way in ("simple", "joined"):
         cursor.execute(_literal(statements))
     else:
@@ -174,7 +174,7 @@ def _send_with_psycopg(connection, way, statements):
     return [_result(cursor), *(_result(cursor) for _ in iter(cursor.nextset, None))]
 
 
-def _pipeline(connection, statements, syncs_each=False):
+def pipeline(connection, statements, syncs_each=False):
     libpq = connection.pgconn
     libpq.enter_pipeline_mode()
     for at, statement in enumerate(statements, 1):
@@ -249,7 +249,8 @@ async def _send_with_asyncpg(connection, way, statements):
         prepared = await connection.prepare(sql)
         rows = await prepared.fetch(*values)
         return [[*row.items()] for row in rows], prepared.get_statusmsg()
-    if way in ("bound", "pipeline"):
+    # The driver's cache cannot cope with a description that is older than the thing described.
+    if way in ("bound", "pipeline") and not text.startswith(("EXECUTE", "FETCH")):
         return await connection.fetchval(sql, *values)
     return await connection.execute(_literal(statements))
 
