@@ -104,7 +104,7 @@ class _Table:
     name: str
     is_partitioned: bool
     shows_page: bool
-    """True if its mark is the header of its only page."""
+    """True if its mark is taken from its only page: the layout, and the versions of all rows."""
     can_refill: bool
     insert: str = ""
     size: int = 0
@@ -119,8 +119,12 @@ class _Table:
         if not self.shows_page:
             return f"(SELECT {size} || ' ' || {_VERSIONS} FROM ONLY {self.name})"
         page = f"quorate_reset.get_raw_page({_literal(self.name)}, 0)"
-        header = f"encode(substr({page}, 1, 20), 'hex')"
-        return f"CASE {size} WHEN 0 THEN '' WHEN {_PAGE} THEN {header} ELSE '00' END"
+        # The header begins with the page's place in the log, which a mere read can change.
+        layout = f"encode(substr({page}, 11, 10), 'hex')"
+        versions = "sum(t_xmin::text::int8 + t_xmax::text::int8)"
+        rows = f"quorate_reset.heap_page_items({page})"
+        mark = f"(SELECT concat({layout}, ' ', {versions}) FROM {rows})"
+        return f"CASE {size} WHEN 0 THEN '' WHEN {_PAGE} THEN {mark} ELSE '00' END"
 
     def has_capacity(self, before: str, now: str) -> bool:
         """True if its page takes the first rows again, and twice what the last run has added."""
@@ -136,11 +140,12 @@ class _Table:
         return int(mark.split()[0]) > _PAGE
 
 
-def _used(header: str) -> int:
+def _used(mark: str) -> int:
     """The bytes that are taken on a page. One that was pruned, or is unusual, counts as full."""
-    if not header:
+    if not mark:
         return 0
-    flags, lower, upper, layout = struct.unpack("<10xHHH2xH", bytes.fromhex(header).ljust(20))
+    header = bytes.fromhex(mark.split()[0])
+    flags, lower, upper, layout = struct.unpack("<HHH2xH", header.ljust(10))
     if flags or layout != _PAGE | 4:
         return _PAGE
     # Pruning may also leave the pointers of dead rows, and a page has only so many.

@@ -9,9 +9,10 @@ from urllib.parse import urlsplit
 import pytest
 
 from quorate.harness import outside, postgres_url
-from quorate.harness.servers.leases import Database, leased
+from quorate.harness.servers.leases import Database, leased, providers
 from quorate.support.processes import ProcessPool
 from quorate.tests.depth import by_depth, sample
+from quorate.tests.harness.servers.newest import RELEASES, postgres_of
 
 psycopg = pytest.importorskip("psycopg")
 
@@ -159,3 +160,22 @@ def test_a_worker_has_its_own_database_and_may_be_killed(url):
         first = state(link)
         assert [done.error.exit_code for done in ProcessPool().run(work, [1, 2])] == [-9, -9]
         assert state(link) == first
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_read_after_a_checkpoint_is_no_write(release, tmp_path):
+    """With data checksums, the default since version 18, that read is logged for its page."""
+    schema = tmp_path / "schema.sql"
+    schema.write_text("CREATE TABLE seeded AS SELECT generate_series(1, 2) n")
+    url = postgres_url(schema=schema, server=postgres_of(release))
+    parts = urlsplit(url)
+    database = Database((parts.hostname, parts.port), parts.path[1:])
+    (provider,) = (provider for provider in providers if provider.serves(database))
+    with psycopg.connect(url, autocommit=True) as link:
+        link.execute("CHECKPOINT")
+        link.execute("TABLE seeded")
+        assert not provider.is_written()
+        for row in (1, 2):  # The second deletion changes nothing else in the page's header.
+            link.execute("DELETE FROM seeded WHERE n = %s", [row])
+            assert provider.is_written()
+            provider.accept_writes()
