@@ -150,10 +150,10 @@ class Keyspace:
         return _descriptions[key]
 
     def dry_run(self, command: Command, credentials: list[bytes]) -> bytes:
-        """The server's reply if the command were queued. A throwaway server has no restrictions."""
+        """The server's reply within a transaction. A throwaway server has no restrictions."""
         if self.address != self.named_address:
-            return resp.QUEUED
-        return self._dry_runs.reply(command.payload, tuple(credentials))
+            return resp.OK if command.name == "MULTI" else resp.QUEUED
+        return self._dry_runs.reply(command, tuple(credentials))
 
     def judge(self, command: Command, request: Command) -> None:
         """Name all that is not controlled in a command, which may be a part of a request."""

@@ -10,6 +10,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from ...outside import note_omission
 from ..contract import Address
 from . import resp
+from .commands import Command
 from .resp import RedisClient
 
 SPOILER = resp.encode("GET")
@@ -29,21 +30,20 @@ class DryRuns:
     def __init__(self, address: Address, held: ExitStack) -> None:
         self._address = address
         self._held = held
-        self._clients: dict[tuple[bytes, ...], RedisClient | None] = {}
+        self._clients: dict[tuple[bytes, ...], tuple[RedisClient, bytes]] = {}
 
-    def reply(self, frame: bytes, credentials: tuple[bytes, ...]) -> bytes:
-        """QUEUED or an error. The command must not be one that ends a transaction."""
+    def reply(self, command: Command, credentials: tuple[bytes, ...]) -> bytes:
+        """The reply to MULTI, or to a command that follows it and does not end it."""
         if credentials not in self._clients:
-            self._clients[credentials] = self._begin(credentials)
-        if (client := self._clients[credentials]) is None:
+            client = self._held.enter_context(RedisClient.logged_in(self._address, credentials))
+            client.link.sendall(resp.encode("MULTI") + SPOILER)
+            self._clients[credentials] = client, client.receive()
+            client.receive()
+        client, begun = self._clients[credentials]
+        if command.name == "MULTI":
+            return begun
+        if begun != resp.OK:  # The server would run the command.
             note_omission(_DOUBT)
             return resp.QUEUED
-        client.link.sendall(frame)
+        client.link.sendall(command.payload)
         return client.receive()
-
-    def _begin(self, credentials: tuple[bytes, ...]) -> RedisClient | None:
-        client = self._held.enter_context(RedisClient.logged_in(self._address, credentials))
-        client.link.sendall(resp.encode("MULTI") + SPOILER)
-        begun = client.receive()
-        client.receive()
-        return client if begun == resp.OK else None

@@ -182,8 +182,9 @@ class RedisSession:
         elif self._subscriptions and self._translator.version == 2:
             self._listen(command.payload)  # The server allows only PING.
         elif name == "MULTI" and is_valid:
-            self._queued = []
-            return resp.OK
+            reply = self._keyspace.dry_run(command, self._credentials)
+            self._queued = [] if reply == resp.OK else None
+            return reply
         else:
             if is_valid and self._translator.may_replace(command):
                 reply = self._keyspace.dry_run(command, self._credentials)

@@ -36,13 +36,16 @@ local function restamp(key, group, consumer, id, delivery)
 end
 
 -- A group with deliveries from before the run is somebody else's, and keeps its real times.
-local function is_foreign(key, group)
+-- A later delivery to a consumer outside the run has no virtual time, so it seems never to be idle.
+local function is_foreign(key, group, reads_idle_times)
+  local first = math.huge
   for _, _, delivery in pending(key, group) do
-    if delivery > REAL and delivery < run.started then
-      note('uncontrolled', 'an entry that was delivered before the run')
-      return true
-    end
+    if delivery > REAL then first = math.min(first, delivery) end
   end
+  if first < (reads_idle_times and math.huge or run.started) then
+    note('uncontrolled', 'the idle time of an entry that was delivered outside the run')
+  end
+  return first < run.started
 end
 
 local function adopt_deliveries(key, group, consumer)
@@ -79,7 +82,7 @@ function handlers.xreadgroup(words)
 end
 
 function handlers.xpending(words)
-  if #words < 6 or is_foreign(words[2], words[3]) then return pass(words) end
+  if #words < 6 or is_foreign(words[2], words[3], true) then return pass(words) end
   if words[4]:lower() == 'idle' then words[5] = least_idle(words[5]) end
   local now = real_now()
   local entries = pass(words)
@@ -90,7 +93,7 @@ function handlers.xpending(words)
 end
 
 function handlers.xclaim(words)
-  if #words < 6 or is_foreign(words[2], words[3]) then return pass(words) end
+  if #words < 6 or is_foreign(words[2], words[3], true) then return pass(words) end
   for at = 7, #words - 1 do
     local name = words[at]:lower()
     local amount = integer(words[at + 1])

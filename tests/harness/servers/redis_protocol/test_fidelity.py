@@ -327,6 +327,17 @@ def test_a_forbidden_command_is_refused_as_by_the_server(kept, plain, way, text)
     assert scheduled(program) == program()
 
 
+def test_a_forbidden_transaction_does_not_begin(kept, plain):
+    url = as_user(kept, plain, "+@all -multi")
+
+    def program():
+        with redis.from_url(url).client() as client:
+            texts = "MULTI", "SET a 1", "DISCARD", "GETDEL a", "EXEC"
+            return [outcome(client.execute_command, *text.split()) for text in texts]
+
+    assert scheduled(program) == program()
+
+
 @pytest.mark.parametrize(
     ("rules", "program"),
     [
@@ -397,7 +408,8 @@ def test_the_deliveries_of_others_keep_their_times(kept, plain, text, is_older):
 
     if is_older:
         prepare()
-    assert ("before the run" in doubted(kept, program)) == is_older
+    has_read_idle_time = not text.startswith("XREADGROUP")
+    assert ("outside the run" in doubted(kept, program)) == (is_older or has_read_idle_time)
     assert is_unchanged()
 
 
