@@ -59,9 +59,7 @@ class _ReplayedSpecStep(NamedTuple):
 class _ReplayAttempt:
     """One session on a loop of its own. `moved` has the extra moves of each step so far."""
 
-    loop: SimulatedLoop = field(
-        default_factory=lambda: SimulatedLoop(DelayChooser(Schedule.fixed()))
-    )
+    seed: int
     processes: dict[Any, tuple[TaskGroup, asyncio.Task[Any]]] = field(default_factory=dict)
     moved: list[int] = field(default_factory=list)
     is_cut: bool = False
@@ -74,9 +72,16 @@ class _ReplayAttempt:
 
     def __post_init__(self) -> None:
         """Give the session a state of `random` that is the same in every run."""
+        self.loop = SimulatedLoop(DelayChooser(Schedule.fixed(self.seed)))
         self.driver = SessionDriver(self.loop)
         self.loop.scheduler.fault_free = True
-        random.seed(0)
+        random.seed(self.seed)
+
+    @property
+    def has_drawn(self) -> bool:
+        """True if the session has used random values."""
+        unused = random.Random(self.seed).getstate()
+        return "entropy" in vars(self.loop.scheduler) or random.getstate() != unused
 
     def run(self, work: Callable[[], Awaitable[T]]) -> T:
         """Run the loop until some work is done."""
@@ -122,8 +127,7 @@ class _ReplayAttempt:
         if not isinstance(path, str | bytes | os.PathLike):
             return
         is_own = os.path.basename(os.fsdecode(path)) in self.loop.files.names
-        has_drawn = random.getstate() != random.Random(0).getstate()
-        if not is_own and (has_drawn or "entropy" in vars(self.loop.scheduler)):
+        if self.has_drawn and not is_own:
             raise NondeterministicStep(
                 f"{os.fsdecode(path)} is older than the session, and all sessions have the random "
                 "seed 0; let `start` give the code a new folder"
@@ -263,6 +267,7 @@ class ScheduledSession:
         parameters: Mapping[str, Setting],
         flaws: tuple[str, ...],
         processes: Sequence[ProcessTable],
+        seed: int = 0,
     ) -> None:
         self._start = lambda driver: driver.start(adapter, parameters, flaws)
         self._tables = processes
@@ -270,11 +275,13 @@ class ScheduledSession:
         self._steps: list[_ReplayedSpecStep] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()
+        self.has_drawn = False
+        """True once it is closed, if it has used random values."""
         self._contexts = ExitStack()
         self._contexts.enter_context(intercepting())
         if is_threaded(adapter):
             wrap_all_locks_once()
-        self._now = _ReplayAttempt()
+        self._now = _ReplayAttempt(seed)
         try:
             with watching_first("the start"):
                 self._now.run(partial(self._start, self._now.driver))
@@ -433,7 +440,7 @@ class ScheduledSession:
     def _again(self, choices: tuple[int, ...], *, refusing: bool = False) -> int | None:
         """Start anew with these extra moves. Return the step that fails, if one does."""
         self._now.close()
-        now = self._now = _ReplayAttempt()
+        now = self._now = _ReplayAttempt(self._now.seed)
         now.run(partial(self._start, now.driver))
         now.run(partial(now.driver.begin, self._initial))
         for at, (step, extra) in enumerate(zip(self._steps, choices, strict=True)):
@@ -445,5 +452,6 @@ class ScheduledSession:
 
     def close(self) -> None:
         """See `Session`."""
+        self.has_drawn = self._now.has_drawn
         with self._contexts:
             self._now.close()

@@ -284,6 +284,7 @@ class SessionRun:
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
+        self.seed = 0  # of a scheduled session
         self._session: Session | None = None
         self._databases = ExitStack()
         # Protocol checks are slow, so look up the per-step methods once.
@@ -340,8 +341,9 @@ class SessionRun:
             return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
         from .scheduled import ScheduledSession
 
-        self._scheduled = ScheduledSession(self._adapter, parameters, flaws, self._processes)
-        return self._scheduled
+        made = ScheduledSession(self._adapter, parameters, flaws, self._processes, self.seed)
+        self._scheduled = made
+        return made
 
     @_unless_unreached
     def step(self, label: Label, before: Named, after: Named) -> Named:
@@ -519,6 +521,11 @@ class SessionRun:
     def has_session(self) -> bool:
         """True once `start` has made a session, even if its state is not the initial one."""
         return self._session is not None
+
+    @property
+    def has_drawn(self) -> bool:
+        """True if a scheduled session, which is now closed, has used random values."""
+        return self._scheduled is not None and self._scheduled.has_drawn
 
     @property
     def has_begin(self) -> bool:

@@ -11,6 +11,10 @@ import threading
 import time
 import uuid
 from collections import namedtuple
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Literal
 
 import pytest
 
@@ -362,3 +366,51 @@ def test_a_random_name_that_an_earlier_session_has_taken_is_no_divergence(starte
     with pytest.raises(ReplayStopped, match="older than the session") as stopped:
         started(Uploader()).step(ADD, {"count": 0}, {"count": 1})
     assert stopped.value.outcome is Outcome.INCONCLUSIVE
+
+
+class Either(Spec):
+    count: int = 0
+
+    @request
+    def add(self, amount: Literal[1, 2]) -> None:
+        require(self.count == 0)
+        self.count += amount
+
+
+@dataclass
+class CarefulUploader:
+    """Does nothing if its random name is taken."""
+
+    control = Control.SCHEDULED
+    folder: Path
+    draw: Callable = random.random
+    excess: int = 0
+    count: int = 0
+
+    def start(self, parameters, flaws):
+        return replace(self)
+
+    def apply(self, label, before, after):
+        if not (file := self.folder / str(self.draw())).exists():
+            file.touch()
+            self.count = after["count"] + self.excess
+
+    def project(self):
+        return {"count": self.count}
+
+    def close(self): ...
+
+
+@pytest.mark.parametrize("draw", [random.random, uuid.uuid4])
+@pytest.mark.parametrize(("excess", "verdict"), [(0, "inconclusive"), (1, "diverged")])
+def test_a_file_of_an_earlier_session_is_told_from_a_mistake(tmp_path, draw, excess, verdict):
+    for _ in range(2):
+        found = conform(instantiate(Either), CarefulUploader(tmp_path, draw, excess), workers=1)
+        assert found.agreement.value == verdict
+        assert ("seed 0" in found.groups[0].first.reason) is not bool(excess)
+
+
+def test_a_lone_walk_is_repeated_before_a_later_stage_meets_its_file(tmp_path):
+    found = conform(instantiate(Once), CarefulUploader(tmp_path), workers=1)
+    assert (found.agreement.value, found.sessions) == ("inconclusive", 1)
+    assert "seed 0" in str(found)

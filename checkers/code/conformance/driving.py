@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import secrets
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -30,6 +31,11 @@ from quorate.traces.trace import Outcome, Setting
 
 from .graph import SpecGraph
 from .moves import Mask
+
+_COLLISION = (
+    "all sessions have the random seed 0, and the code agrees only the first time that a seed is "
+    "used; if it leaves files under random names, let `start` give it a new folder"
+)
 
 
 @dataclass(frozen=True)
@@ -145,12 +151,15 @@ class CodeWalkDriver:
     """Seconds left to wait for work that is pending at the end of a walk."""
     given_up: bool = False
     """Set by another thread to stop the drive."""
+    is_first: bool = False
+    """True if the adapter has had no session before."""
 
     def __post_init__(self) -> None:
         """Nothing is under way."""
         self._under_way: tuple[PlannedWalk, int, int | None] = PlannedWalk(0, ()), 0, None
         self._run: SessionRun | None = None
         self._unclosed = False
+        self._seed = 0
         self._processes = self.spec.graph.instance.processes
         self._semantics = self.spec.graph.instance.reference()
         self._results = SpecResults.of(self._semantics, self.adapter)
@@ -158,11 +167,52 @@ class CodeWalkDriver:
 
     def __call__(self, walks: Iterable[PlannedWalk]) -> None:
         """Drive them all."""
+        done = self.done
         for walk in walks:
             if self.given_up:
                 break
             if not walk.moves or self._worth(walk):
+                known = len(done.failures)
                 self._drive(walk)
+                done.failures[known:] = map(self._unless_collision, done.failures[known:])
+        if self.is_first and done.sessions == 1 and not done.failures and self._has_drawn:
+            lone = self._under_way[0]  # Only a later stage would meet what it has left.
+            if not self._agrees(lone, seed=0) and self._collides(lone):
+                no_step = PlannedWalk(lone.start, ())
+                done.failures.append(WalkFailure(no_step, 0, Outcome.INCONCLUSIVE, _COLLISION))
+
+    @property
+    def _has_drawn(self) -> bool:
+        return self._run is not None and self._run.has_drawn
+
+    def _unless_collision(self, failure: WalkFailure) -> WalkFailure:
+        """Make a failure inconclusive if it needs what a session with the same seed has left."""
+        if failure.outcome is Outcome.INCONCLUSIVE or not self._has_drawn:
+            return failure
+        moves = failure.walk.moves[: failure.taken + (failure.move is not None)]
+        if not self._collides(PlannedWalk(failure.walk.start, moves, waits=failure.late)):
+            return failure
+        stopped = ReplayStopped(Outcome.INCONCLUSIVE, _COLLISION)
+        return WalkFailure.of(failure.walk, failure.taken, stopped, failure.beyond)
+
+    def _collides(self, walk: PlannedWalk) -> bool:
+        """True if a walk agrees with a new seed, but not with that seed again."""
+        unused = 1 + secrets.randbits(60)
+        return self._agrees(walk, unused) and not self._agrees(walk, unused)
+
+    def _agrees(self, walk: PlannedWalk, seed: int) -> bool:
+        """Drive a walk without adding to the results."""
+        if self.given_up:
+            return True
+        done = self.done
+        self.done = WalkResults.empty(self.spec.moves.number)
+        self._seed = seed
+        try:
+            self._drive(walk)
+            return not self.done.failures
+        finally:
+            self.done = done
+            self._seed = 0
 
     def stuck(self) -> WalkFailure:
         """The failure of a drive whose current call does not return."""
@@ -272,6 +322,7 @@ class CodeWalkDriver:
             results=self._results,
             semantics=self._semantics,
         )
+        run.seed = self._seed
         try:
             run.start(self.parameters, self.flaws, spec.at(position))
         except ReplayStopped:

@@ -263,6 +263,7 @@ class TransitionTester:
         deadline = self.deadline if done is None else NO_DEADLINE
         patience = self.options.step_limit
         self._has_paused = False
+        is_first = done is None and not self.done.sessions
         if done is None:
             done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
             walks = self._while_open(walks, done)
@@ -274,6 +275,7 @@ class TransitionTester:
             patience=patience,
             done=done,
             spare=LONG_WAIT,
+            is_first=is_first,
         )
         limit = call_limit(patience, self.adapter, self.graph.instance.processes)
         ended = run_with_timeouts(
