@@ -1,10 +1,12 @@
 """Corners in which the relay has to answer as the server does, or to say that it may not."""
 
 import time
+from pathlib import Path
 
 import pytest
 
-from quorate.harness.event_loop.scheduler import here
+from quorate.checkers.code.interleaving.result import SavedSchedule
+from quorate.harness.event_loop.scheduler import DelayChooser, here
 from quorate.harness.outside import recording
 from quorate.harness.servers.leases import providers
 from quorate.harness.servers.redis.commands import Command
@@ -331,7 +333,7 @@ def test_a_forbidden_transaction_does_not_begin(kept, plain):
     url = as_user(kept, plain, "+@all -multi")
 
     def program():
-        with redis.from_url(url).client() as client:
+        with redis.from_url(url) as pooled, pooled.client() as client:
             texts = "MULTI", "SET a 1", "DISCARD", "GETDEL a", "EXEC"
             return [outcome(client.execute_command, *text.split()) for text in texts]
 
@@ -472,6 +474,7 @@ def test_no_run_leaves_a_named_database(request, texts):
     provider = NamedRedis(url.removesuffix("0") + "5")
     providers.append(provider)
     request.addfinalizer(lambda: providers.remove(provider))
+    request.addfinalizer(lambda: provider._named._client.close())
 
     def program():
         with redis.from_url(provider.url, protocol=2).client() as client:
@@ -483,3 +486,14 @@ def test_no_run_leaves_a_named_database(request, texts):
         ending = scheduled_run(program).ending
         assert owner.get("licence") == b"abc"
     assert ending.kind.value == "escaped"
+
+
+def test_a_schedule_of_an_earlier_release_scans_in_the_same_order(redis_database):
+    saved = SavedSchedule.read(Path(__file__).with_name("rules-2.schedule.json")).schedule
+
+    def program():
+        with redis.from_url(redis_database, decode_responses=True) as client:
+            client.mset({f"k{number}": 1 for number in range(45)})
+            return list(client.scan_iter("k*7"))
+
+    assert scheduled(program, DelayChooser(saved)) == ["k37", "k7", "k27", "k17"]
