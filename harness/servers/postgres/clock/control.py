@@ -91,7 +91,7 @@ class SessionClock:
         calls = reach.calls
         if statement.is_point and reach.evaluates:
             calls = calls | database.schema.calls | database.defined
-        if not (calls or statement.is_point or reach.verb in ("begin", "start")):
+        if not (calls or statement.is_point or statement.query.verbs & {"begin", "start"}):
             return []  # It comes and goes with a driver's caches, and must not move the clock.
         date = clock.wall + (clock.time(by_program=False) - clock.began)
         began = self._began or date

@@ -20,7 +20,6 @@ from ..sql import edited
 from . import catalog
 from .catalog import Definition
 from .stand_ins import REPLACED, UUID_FUNCTIONS, Rewriting, stand_ins
-from .tokens import tokens
 from .usage import LATE_TIME, NOTABLE, SEEDED, Usage, usage_of
 
 _WORD = re.compile(r"\w+")
@@ -61,7 +60,6 @@ class Column:
 class Reach:
     """All that matters of a statement, with the stored SQL that it may run."""
 
-    verb: str
     calls: frozenset[str]
     """The functions with stand-ins, and those that follow or set the seed."""
     evaluates: bool
@@ -127,8 +125,6 @@ class Schema:
         own = usage_of(sql, with_definitions=self._is_ours) if words & self._notable else Usage()
         reached = self._reached(own)
         usages = [own, *(self._usages[stored] for stored in reached)]
-        if any(self._usages[late].readings for late in self._reached(Usage(own.late_names))):
-            own.deciding.add(LATE_TIME)
         omissions = [*self._uncontrolled(own, "")]
         for definition in reached:
             omissions += self._left_in(definition)
@@ -141,7 +137,6 @@ class Schema:
         omissions += filter(None, (_omission(column, usage) for column, usage in used))
         stamps = [pair for pair in used if pair[0].source in (Source.CLOCK, Source.INITIAL_ROWS)]
         return Reach(
-            verb=next((token.text for token in tokens(sql)), ""),
             calls=frozenset(_calls(own)).union(*(_calls(usage) & self.calls for usage in usages)),
             evaluates=bool(words & _EVALUATING),
             defines=bool(words & {"create", "alter", "prepare", "declare"}),
@@ -168,6 +163,8 @@ class Schema:
         shadowed = {f"the schema's own {call}()" for call in _calls(usage) & self.rules.shadowed}
         for subject in sorted(usage.deciding | shadowed):
             yield OmissionKind.UNCONTROLLED_SERVER.of(subject + where)
+        if any(self._usages[late].readings for late in self._reached(Usage(usage.late_names))):
+            yield OmissionKind.UNCONTROLLED_SERVER.of(LATE_TIME + where)
         for subject in sorted(usage.varying):
             yield OmissionKind.SERVER_VALUE.of(subject + where)
         if usage.reads_calendar:

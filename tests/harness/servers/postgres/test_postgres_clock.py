@@ -32,6 +32,8 @@ CREATE VIEW present WITH (security_barrier) AS SELECT now();
 CREATE FUNCTION inner_time() RETURNS timestamptz LANGUAGE sql AS 'SELECT statement_timestamp()';
 CREATE FUNCTION outer_time() RETURNS timestamptz LANGUAGE sql AS 'SELECT inner_time()';
 CREATE FUNCTION dynamic() RETURNS void LANGUAGE plpgsql AS $$BEGIN EXECUTE 'SELECT now()'; END$$;
+CREATE PROCEDURE retry() LANGUAGE plpgsql
+    AS 'BEGIN ROLLBACK; INSERT INTO jobs DEFAULT VALUES; END';
 CREATE TABLE seeded AS SELECT now() AS made, timestamptz '2000-01-01' AS fixed;
 """
 
@@ -264,6 +266,7 @@ def test_nothing_of_ours_stays_in_the_users_database(kept):
         ("own", "SELECT age(run_at) FROM jobs", "age()"),
         ("own", "RESET ALL; SELECT now()", "within one request"),
         ("own", "RESET ALL; INSERT INTO jobs DEFAULT VALUES", "within one request"),
+        ("own", "CALL retry()", "within one request in the function retry"),
         ("own", "SELECT pg_sleep(5), clock_timestamp()", "while its statement waits"),
         ("own", "SELECT dynamic()", "quoted SQL in the function dynamic"),
         ("own", "SELECT pg_snapshot_xmin(pg_current_snapshot())", "pg_snapshot_xmin"),
