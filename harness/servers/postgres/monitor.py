@@ -65,6 +65,7 @@ class Monitor:
         self._backend = pool.take(replace(login, options=_OPTIONS))
         self.pid = self._backend.pid
         self.query = self._backend.query
+        # This extends the timeouts of the role and the database, which would end an idle monitor.
         timeouts.Timeouts(self._backend, lambda *statements: self.query(";".join(statements)))
         self._sleepers: set[int] = set()
         self._routines: dict[str, _Routine] | None = None
