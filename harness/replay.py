@@ -37,6 +37,7 @@ from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
 from .designs import compare
 from .flaw_findings import FlawFinding
+from .lockstep.collisions import COLLISION, collides
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
 from .lockstep.derived import history_shows_claim
 from .lockstep.fair_runs import LassoExitTester
@@ -115,6 +116,8 @@ class ReplayResult:
     is_judged_by_code: bool = field(default=False, repr=False, compare=False)
     statements: tuple[StatementRow, ...] = field(default=(), repr=False, compare=False)
     repair: str = ""
+    has_drawn: bool = field(default=False, repr=False, compare=False)
+    """True if a scheduled session has used random values."""
 
     @property
     def as_expected(self) -> bool:
@@ -259,6 +262,9 @@ def replay_on_code(
     )
     with outside.recording() as record:
         result = code.replay(chosen, LONG_WAIT)
+    has_failed = result.outcome not in (*_FOLLOWED, Outcome.INCONCLUSIVE)
+    if has_failed and result.has_drawn and code.meets_leftover(chosen):
+        result = changed(result, outcome=Outcome.INCONCLUSIVE, reason=COLLISION, reason_parts=None)
     result = omitting(result, record.doubts([outside.Contact.REFUSED]))
     if result.outcome in _FOLLOWED:
         early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
@@ -294,6 +300,14 @@ def follow(
     return _CodeReplay(
         trace=trace, ir=ir, adapter=adapter, judge=judge, limit=step_limit, semantics=semantics
     ).replay(chosen, 0)
+
+
+def meets_leftover(
+    trace: Trace, adapter: AnyAdapter, *, ir: SpecIR, flaws: tuple[str, ...], step_limit: float
+) -> bool:
+    """True if the code fails on a trace only because all sessions draw the same random names."""
+    code = _CodeReplay(trace=trace, ir=ir, adapter=adapter, judge=None, limit=step_limit)
+    return adapter.control is Control.SCHEDULED and code.meets_leftover(flaws)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
@@ -396,10 +410,19 @@ class _CodeReplay:
     universe: Universe | None = None
     instance: Instance | None = None
     strict: bool = False
+    seed: int = 0
+
+    def meets_leftover(self, flaws: tuple[str, ...]) -> bool:
+        def agrees(seed: int) -> bool:
+            result = changed(self, seed=seed).replay(flaws, 0)
+            return result.has_drawn and result.outcome in _FOLLOWED
+
+        return collides(agrees)
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
         run = threaded_run(self.adapter, self.trace, self.ir, self.limit, self.semantics)
+        run.seed = self.seed
         seen: list[Named] = []
         with strict_awaiting(self.adapter):
             try:
@@ -411,6 +434,7 @@ class _CodeReplay:
             finally:
                 with closing(run.calls):
                     problem = run.close()
+        result = changed(result, has_drawn=run.has_drawn)
         if not problem:
             return result
         if result.outcome in _FOLLOWED:

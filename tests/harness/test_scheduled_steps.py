@@ -18,6 +18,7 @@ from typing import Literal
 
 import pytest
 
+from quorate import api
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness import Control
@@ -26,7 +27,8 @@ from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
-from quorate.language import Spec, instantiate, request, require
+from quorate.harness.replay import replay_on_code
+from quorate.language import Spec, instantiate, parameter, request, require, within
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
@@ -414,3 +416,40 @@ def test_a_lone_walk_is_repeated_before_a_later_stage_meets_its_file(tmp_path):
     found = conform(instantiate(Once), CarefulUploader(tmp_path), workers=1)
     assert (found.agreement.value, found.sessions) == ("inconclusive", 1)
     assert "seed 0" in str(found)
+
+
+@pytest.mark.parametrize(("excess", "outcome"), [(0, "inconclusive"), (1, "state_mismatch")])
+def test_a_replay_tells_an_earlier_file_from_a_mistake(tmp_path, excess, outcome):
+    instance = instantiate(Once)
+    trace = conform(instance, CarefulUploader(tmp_path, excess=1), workers=1).groups[0].trace
+    adapter = CarefulUploader(tmp_path, excess=excess)
+    result = replay_on_code(trace, instance.evaluator(), adapter, ir=instance.ir)
+    assert result.outcome.value == outcome
+
+
+class Growing(Spec):
+    most: int = parameter(1)
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        within(self.count < self.most, "more")
+        self.count += 1
+
+
+class LateUploader(CarefulUploader):
+    """Makes files only beyond the first instance."""
+
+    def apply(self, label, before, after):
+        if before["count"]:
+            super().apply(label, before, after)
+        else:
+            self.count = after["count"]
+
+
+def test_a_larger_instance_is_not_blamed_for_an_earlier_file(tmp_path, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=4")
+    monkeypatch.chdir(tmp_path)
+    result = api.conform(Growing, against=LateUploader(tmp_path), workers=1, stages=["larger"])
+    assert result.outcome == "inconclusive"
+    assert "seed 0" in result.reason

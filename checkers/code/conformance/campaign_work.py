@@ -17,6 +17,8 @@ from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.event_loop.resources import RunProfile
 from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.fail_stop import surviving_exits
+from quorate.harness.lockstep.collisions import COLLISION
+from quorate.harness.replay import meets_leftover
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.support.limits import Deadline
@@ -323,9 +325,22 @@ class CampaignWork:
         elif not (found.is_complete or found.finding):
             self.late.add(part.work)
         self.agreed = found.agreed
-        if found.finding is not None:
-            about = self._nearest(found.finding.instance)
-            self.finding = Finding(CampaignStage.LARGER, about, *found.finding)
+        if found.finding is None:
+            return
+        instance, group = found.finding
+        if self._is_collision(instance, group):
+            self.reasons.append(COLLISION)
+        else:
+            self.finding = Finding(CampaignStage.LARGER, self._nearest(instance), instance, group)
+
+    def _is_collision(self, instance: Instance, group: DivergenceGroup) -> bool:
+        if group.first.outcome is Outcome.INCONCLUSIVE or group.trace.meta.keys is not None:
+            return False
+        flaws = self.options.flaws
+        limit = self.options.step_limit
+        return meets_leftover(
+            group.trace, self.adapter, ir=instance.ir, flaws=flaws, step_limit=limit
+        )
 
     def _crash(self, part: Part) -> Steps:
         from .overlap.crashes import CrashTester

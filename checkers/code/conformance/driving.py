@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import secrets
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import takewhile
 
 import numpy as np
 
 from quorate.harness.adapter import Adapter
+from quorate.harness.lockstep.collisions import COLLISION, collides
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.results import SpecResults
 from quorate.harness.lockstep.session_run import (
@@ -31,11 +32,6 @@ from quorate.traces.trace import Outcome, Setting
 
 from .graph import SpecGraph
 from .moves import Mask
-
-_COLLISION = (
-    "all sessions have the random seed 0, and the code agrees only the first time that a seed is "
-    "used; if it leaves files under random names, let `start` give it a new folder"
-)
 
 
 @dataclass(frozen=True)
@@ -179,7 +175,7 @@ class CodeWalkDriver:
             lone = self._under_way[0]  # Only a later stage would meet what it has left.
             if not self._agrees(lone, seed=0) and self._collides(lone):
                 no_step = PlannedWalk(lone.start, ())
-                done.failures.append(WalkFailure(no_step, 0, Outcome.INCONCLUSIVE, _COLLISION))
+                done.failures.append(WalkFailure(no_step, 0, Outcome.INCONCLUSIVE, COLLISION))
 
     @property
     def _has_drawn(self) -> bool:
@@ -192,13 +188,12 @@ class CodeWalkDriver:
         moves = failure.walk.moves[: failure.taken + (failure.move is not None)]
         if not self._collides(PlannedWalk(failure.walk.start, moves, waits=failure.late)):
             return failure
-        stopped = ReplayStopped(Outcome.INCONCLUSIVE, _COLLISION)
+        stopped = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
         return WalkFailure.of(failure.walk, failure.taken, stopped, failure.beyond)
 
     def _collides(self, walk: PlannedWalk) -> bool:
         """True if a walk agrees with a new seed, but not with that seed again."""
-        unused = 1 + secrets.randbits(60)
-        return self._agrees(walk, unused) and not self._agrees(walk, unused)
+        return collides(partial(self._agrees, walk))
 
     def _agrees(self, walk: PlannedWalk, seed: int) -> bool:
         """Drive a walk without adding to the results."""
