@@ -63,6 +63,9 @@ class Request:
     """True if it is a write whose condition has failed, perhaps because of another connection."""
     omissions: tuple[Omission, ...] = ()
     """All in it that is not controlled. The result names each with the program's line."""
+    sequel: Request | None = None
+    """The next request, if the server would go on to it even without its client."""
+    is_sequel: bool = False
 
     @property
     def text(self) -> str:

@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import Context
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 from functools import partial
 from typing import Any, Protocol
@@ -289,6 +289,7 @@ class ServerConnection:
         self._unanswered = 0
         self._arrived = deque[RoundTrip]()
         self._running: RoundTrip | None = None
+        self._answered: RoundTrip | None = None
         self._blockers: tuple[ServerConnection, ...] | None = None
         self._in_flight = {"request": 0, "answer": 0}
 
@@ -459,6 +460,7 @@ class ServerConnection:
             self._log(Happening.WAITS, trip)
             return True
         self._running = None
+        self._answered = trip
         self._blockers = None
         self._unanswered -= 1
         if trip.request.is_point or trip.request.has_failed or trip.request.commits:
@@ -514,10 +516,27 @@ class ServerConnection:
     def break_off(self) -> None:
         """End it at both ends. The caller lets the others `settle`."""
         if self.is_open:
+            self._run_sequel()
             if self.session.is_in_transaction or self.session.is_waiting:
                 self._log(Happening.DROPPED)
             self.detach()
             self._transfer("answer", None, self._client.hang_up)
+
+    def _run_sequel(self) -> None:
+        """Let the server finish what needs no word from the client. The answer reaches nobody."""
+        last = self._answered
+        if last is None or last.request.sequel is None or last.request.has_failed:
+            return
+        if self._running or self.session.has_ended or self._scheduler.ending is not None:
+            return
+        trip = replace(last, request=last.request.sequel)
+        with self._connections.really(), suppress(OSError):
+            self.session.begin(trip.request)
+            self.session.advance()
+        for omission in trip.request.omissions:
+            note_omission(omission, trip.place)
+        if not self.session.is_waiting:
+            self._log(Happening.ANSWERED, trip)
 
     def detach(self) -> None:
         """End it at the server."""

@@ -77,7 +77,8 @@ class ServerFaults:
         elif "" in self._functions:  # A decorator commits at the line of its caller.
             self._transactions[connection] = max(origin, self._transactions[connection])
         text = f"{sender}'s connection to {connection.server.name} is reset ({trip.place})"
-        if self._resets and self._strikes(RESET, origin, sender, trip, text):
+        may_reset = self._resets and not trip.request.is_sequel  # That would be a lost answer.
+        if may_reset and self._strikes(RESET, origin, sender, trip, text):
             connection.break_off()
             self._servers.settle()
 

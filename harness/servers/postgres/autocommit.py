@@ -16,6 +16,7 @@ from .statements import Statement
 
 _FIT_FOR_A_BLOCK = sql.PLAIN | {"call", "do", "set", "lock", "notify", "execute"}
 _RACING = frozenset({Trait.READS, Trait.WRITES})
+_UNDIVIDED = OmissionKind.UNDIVIDED_REQUEST, OmissionKind.UNDIVIDED_TRANSACTION
 
 
 class ImplicitCommit(Statement):
@@ -52,6 +53,14 @@ def commits_within(statement: Statement, traits: frozenset[Trait]) -> bool:
     return bool(verbs & {"commit", "end"} or (verbs & {"call", "do"} and Trait.COMMITS in traits))
 
 
+def only_commits(statement: Statement) -> bool:
+    """True if a request can wait only within a commit, where no statement_timeout applies."""
+    words = [command.words[:2] for command in statement.query.commands]
+    if len(words) == 1:
+        return words[0][0] in ("commit", "end") or words[0] == ["prepare", "transaction"]
+    return isinstance(statement, ImplicitCommit) or statement.kinds == b"S"
+
+
 def untried_races(
     statement: Statement, traits: frozenset[Trait], routines: Collection[str]
 ) -> Iterator[Omission]:
@@ -61,5 +70,20 @@ def untried_races(
     if traits >= _RACING or (has_parts and traits & {Trait.SCANS, Trait.WRITES}):
         is_whole = traits >= _RACING and commits_within(statement, traits)
         kind = OmissionKind.UNDIVIDED_TRANSACTION if is_whole else OmissionKind.UNDIVIDED_REQUEST
-        verbs = "; ".join(dict.fromkeys(command.verb.upper() for command in query.commands))
-        yield kind.of(" ".join([verbs, *(f"{name}()" for name in sorted(routines))]))
+        yield kind.of(_subject(statement, routines))
+
+
+def untried_commit(
+    statement: Statement, traits: frozenset[Trait], routines: Collection[str]
+) -> Iterator[Omission]:
+    """Name a request that was a whole transaction, if others could have met its writes or locks."""
+    is_named = any(omission.kind in _UNDIVIDED for omission in statement.omissions)
+    is_message = Trait.NOTIFIES in traits and not routines
+    is_bare = statement.query.verbs <= {"notify", "commit"} or is_message
+    if not is_named and (Trait.LOCKS in traits or (statement.commits and not is_bare)):
+        yield OmissionKind.UNDIVIDED_REQUEST.of(f"{_subject(statement, routines)} and its commit")
+
+
+def _subject(statement: Statement, routines: Collection[str]) -> str:
+    verbs = "; ".join(dict.fromkeys(command.verb.upper() for command in statement.query.commands))
+    return " ".join([verbs, *(f"{name}()" for name in sorted(routines))])

@@ -28,6 +28,7 @@ _CANCELLED = "57014"
 _TERMINATED = "57P01"
 _DEADLOCK = "40P01"
 _LOCK_NOT_AVAILABLE = "55P03"
+_COMMIT_IN_A_BLOCK = "2D000"
 _CONTENDED = "40001", _DEADLOCK, _LOCK_NOT_AVAILABLE
 _TROUBLE = "530", "531", "532", "533", "57P0", "580"
 """The first signs of the SQLSTATEs of a server that lacks resources, ends, or loses its disk."""
@@ -61,6 +62,8 @@ class Conversation:
         self._reader = reader
         self._clock = clock
         self._calls_routine = False
+        self._routines: list[str] = []
+        self._begins_transaction = False
         self._history: set[Trait] = set()
         self._transaction = Transaction(shared.prepared.setdefault(backend.login, set()))
         self._transaction_began = math.inf
@@ -106,6 +109,14 @@ class Conversation:
         return is_alone or self.owes_commit or bool(verbs & {"commit", "end"})
 
     @property
+    def may_be_committing(self) -> bool:
+        """True if a request that writes and commits by itself may be waiting in either part."""
+        writes = Trait.WRITES in self.traits or self.statement.kinds.endswith(b"c")
+        commits = self.would_commit and not self.owes_commit
+        is_ending = bool(self.statement.query.verbs & _ENDING)
+        return commits and (writes or is_ending) and self.monitor.has_deferred_work()
+
+    @property
     def _has_failed(self) -> bool:
         return self._status == b"E" or self._skips_to_sync
 
@@ -134,6 +145,7 @@ class Conversation:
         self.since = self.shared.clock.now
         self.traits = frozenset()
         self._calls_routine = False
+        self._begins_transaction = statement.is_point and not self._transaction.is_open
         if not self.is_in_transaction:
             self._transaction_began = self.since
         if self._skips_to_sync:
@@ -159,6 +171,7 @@ class Conversation:
     def _foresee(self, statement: Statement) -> None:
         query = statement.query
         self.traits, routines = self._reach(statement)
+        self._routines = routines
         stored = self._clock.stored_traits(statement)
         self._history |= stored & _LASTING
         self._calls_routine = bool(routines or stored & _THROUGH_TABLES)
@@ -291,6 +304,9 @@ class Conversation:
             self.statement.name("the victim of a deadlock")
         elif code == _LOCK_NOT_AVAILABLE and fields.get("R") == "ProcessInterrupts":
             self.statement.name("a lock_timeout that a function sets")
+        elif code == _COMMIT_IN_A_BLOCK and self.owes_commit:
+            subject = "a commit within a request that Quorate has put into a transaction"
+            self.statement.name(subject, OmissionKind.UNCONTROLLED_SERVER)
         elif code.startswith(_TROUBLE) and not is_asked_for:
             raise ServerError(response)
         self.statement.is_contended |= code in _CONTENDED
@@ -314,6 +330,9 @@ class Conversation:
         self.since = self.shared.clock.now
         self._clock.answered(statement, is_in_transaction=self.is_in_transaction)
         self.shared.answers += statement.is_point
+        if self._begins_transaction and not self.is_in_transaction:
+            untried = autocommit.untried_commit(statement, self.traits, self._routines)
+            statement.omissions += (*untried,)
         if statement.commits and self._transaction.has_defined:
             self.shared.forget_routines()
             self._transaction.has_defined = False

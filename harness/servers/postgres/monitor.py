@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 
 from . import pool, sleeps, timeouts
 from .backend import Login
-from .queries import Trait, calls_in, traits_of
+from .queries import Trait, calls_in, routine_name, traits_of
 
 PREPARED = 0
 """The process that the server gives for a prepared transaction."""
@@ -99,6 +99,10 @@ class Monitor:
             if is_granted == "f"
         }
 
+    def has_deferred_work(self) -> bool:
+        """True if a commit may check a constraint or run a trigger, and so may wait."""
+        return bool(self.query("SELECT 1 FROM pg_trigger WHERE tgdeferrable LIMIT 1"))
+
     def expect_sleep(self, pid: int) -> None:
         """Make the sleeps of a backend wait for the monitor."""
         if pid not in self._sleepers:
@@ -118,7 +122,9 @@ class Monitor:
         """The traits of each of the user's functions that some calls may reach."""
         if self._routines is None:
             self._routines = {
-                name: _Routine(calls_in(source.lower()), traits_of(source), is_trigger == "t")
+                routine_name(name): _Routine(
+                    calls_in(source.lower()), traits_of(source), is_trigger == "t"
+                )
                 for name, is_trigger, source in self.query(_ROUTINES)
             }
         known = self._routines

@@ -9,7 +9,7 @@ from functools import cached_property, lru_cache
 
 from . import display, sleeps, sql, timeouts
 
-_CALL = re.compile(r'(\binto\s+[\w".]+)|\b(\w++)"?\s*\(')
+_CALL = re.compile(r'(\binto\s+[\w".]+)|("[^"(]++"|(?<![\w$])[\w$]++)\s*\(')
 _BUILT_IN = re.compile(
     "all|and|any|as|cast|coalesce|conflict|count|exists|from|in|join|max|min|not|now|on|or|over"
     "|select|sum|using|values|where"
@@ -39,6 +39,8 @@ class Trait(Enum):
     NAMES_LOCK_TIMEOUT = r"\block_timeout"
     COMPUTES_WITH_TIMEOUT = r"(\block|statement|session|transaction)_timeout'\s*\)\s*(::|[=<>!])"
     TRIES_LOCK = r"\bskip\s+locked\b|\bpg_try_advisory|\block_not_available\b"
+    LOCKS = r"\bfor\s+((no\s+)?key\s+)?(update|share)\b|advisory_xact_lock"
+    """It takes a lock that lasts until its commit."""
     PREPARES = r"\bprepare\s+transaction\b"
     ELUDES_PROBE = r"\W(commit|rollback|create|alter|drop|grant|revoke|execute)\b"
     """As a procedure, it may make changes of which no lock is left when it ends."""
@@ -70,10 +72,17 @@ def traits_of(text: str) -> frozenset[Trait]:
     return frozenset(trait for trait, pattern in _PATTERNS if pattern.search(lower))
 
 
+def routine_name(name: str) -> str:
+    """A function's name in the form that it has both in a masked text and in a plain one."""
+    return re.sub(r"\W", "_", name.strip('"'))
+
+
 def calls_in(code: str) -> frozenset[str]:
     """The names in a text of lower case that may be those of the user's functions."""
     return frozenset(
-        name for _, name in _CALL.findall(code) if name and not _BUILT_IN.fullmatch(name)
+        routine_name(name)
+        for _, name in _CALL.findall(code)
+        if name and not _BUILT_IN.fullmatch(name)
     )
 
 

@@ -72,7 +72,10 @@ class PostgresSession:
             with _blaming_the_server:
                 if self._conversation.needs_own_commit(found[0]):
                     found[0].defers_commit = True
-                    found.append(ImplicitCommit(found[0].codec))
+                    commit = ImplicitCommit(found[0].codec)
+                    commit.is_sequel = self._relay.clock.rules > 3
+                    found[0].sequel = commit if commit.is_sequel else None
+                    found.append(commit)
         return found
 
     def begin(self, request: Request) -> None:

@@ -10,7 +10,7 @@ from quorate.support.limits import Deadline
 from quorate.support.stalls import excused
 
 from ..contract import RunClock, Unschedulable
-from . import pausing, sleeps, timeouts
+from . import autocommit, pausing, sleeps, timeouts
 from .backend import STALL
 from .conversation import Conversation
 from .monitor import PREPARED
@@ -177,6 +177,8 @@ class Waits:
             waiter.waits.clear()
         waiter.waits.append(place)
         wait.ends[timeouts.STATEMENT] = waiter.since + waiter.timeouts.seconds(timeouts.STATEMENT)
+        if autocommit.only_commits(waiter.statement):
+            wait.ends[timeouts.STATEMENT] = math.inf
         if is_asleep:
             wait.ends[_SLEEP] = now + seconds
         elif lock:
@@ -253,6 +255,8 @@ class Waits:
         may_be_shared = len(due.statement.query.commands) > 1 and len(due.waits) > 1
         if name == timeouts.STATEMENT and may_be_shared and "" in due.waits:
             due.statement.name("a statement_timeout that the statements of one query had to share")
+        if name == timeouts.STATEMENT and due.may_be_committing:
+            due.statement.name("a statement_timeout of a request that may have been committing")
         self.interrupt(due, name)
 
     def interrupt(self, target: Conversation, timeout: str = "") -> None:

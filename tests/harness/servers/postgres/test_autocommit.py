@@ -8,12 +8,14 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.code.interleaving.result import SavedSchedule
-from quorate.harness.event_loop.schedule import LATE, RULES, Schedule, ScheduleDecision
-from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.schedule import LATE, RESET, RULES, Schedule, ScheduleDecision
+from quorate.harness.event_loop.scheduler import DelayChooser, here
+from quorate.harness.event_loop.servers.faults import ServerFaults
 from quorate.tests.harness.servers.fixtures import scheduled
 from quorate.tests.harness.servers.postgres import lost_update, twin
 from quorate.tests.harness.servers.postgres.scripts import (
     FIRST,
+    SCHEMA,
     answered,
     connect,
     perform,
@@ -24,6 +26,21 @@ from quorate.tests.harness.servers.postgres.scripts import (
 asyncpg = pytest.importorskip("asyncpg")
 
 ONCE = "INSERT INTO notes SELECT 'a' WHERE NOT EXISTS (SELECT FROM notes)"
+TAKE = "INSERT INTO seats VALUES (1)"
+HOLDER = ["BEGIN", TAKE, 9, "ROLLBACK"]
+SHORT = "SET statement_timeout = '5s'"
+STEPS = 'CALL "two-steps"()'
+MORE = """
+CREATE TABLE seats (n int UNIQUE INITIALLY DEFERRED);
+CREATE FUNCTION run(query text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE query; END';
+CREATE PROCEDURE "two-steps"() LANGUAGE plpgsql AS 'BEGIN DELETE FROM notes; COMMIT; END';
+CREATE PROCEDURE max() LANGUAGE plpgsql AS 'BEGIN COMMIT; END';
+"""
+
+
+@pytest.fixture
+def more(database, intercepted):
+    return database(SCHEMA + MORE)
 
 
 def test_the_commit_is_a_request_of_its_own(url):
@@ -134,3 +151,79 @@ def test_the_last_statement_of_a_pipeline_is_apart_from_its_commit(url, rules, l
         return [request.text for request in answered() if request.commits]
 
     assert scheduled(program, DelayChooser(Schedule(rules=rules))) == [last] * 3
+
+
+@pytest.mark.parametrize(
+    ("script", "subjects"),
+    [
+        (["CREATE TABLE IF NOT EXISTS later (n int)"], ["CREATE and its commit"]),
+        (["SELECT n FROM t FOR UPDATE NOWAIT"], ["SELECT and its commit"]),
+        (["SELECT pg_try_advisory_xact_lock(1)"], ["SELECT and its commit"]),
+        ([f"SELECT run($${ONCE}$$)"], ["SELECT run() and its commit"]),
+        (["BEGIN", "SELECT n FROM t FOR UPDATE", "TRUNCATE notes", "COMMIT"], []),
+        (["NOTIFY news", "SELECT pg_notify('news', '')", "SELECT pg_advisory_lock(1)"], []),
+    ],
+)
+def test_a_write_or_a_lock_without_a_separate_commit_is_named(more, script, subjects):
+    async def program():
+        await perform(more, script)
+        return [omission.subject for request in answered() for omission in request.omissions]
+
+    assert scheduled(program) == subjects
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [
+        ([TAKE], ("INSERT 0 1", 9)),
+        (["BEGIN", TAKE, "COMMIT"], ("COMMIT", 9)),
+        (["SET lock_timeout = '3s'", TAKE], ("55P03", 4)),
+    ],
+)
+def test_a_statement_timeout_does_not_end_a_commit(more, script, expected):
+    assert play(more, HOLDER, [1, SHORT, *script])[1] == expected
+
+
+def test_a_timeout_that_may_have_ended_a_commit_is_a_doubt(more):
+    play(more, HOLDER, [1, SHORT, f"BEGIN; {TAKE}; COMMIT"], doubt="may have been committing")
+
+
+@pytest.mark.parametrize("sql", [STEPS, f"DO $$ BEGIN {FIRST}; {STEPS}; END $$"])
+def test_a_procedure_with_a_quoted_name_may_commit(more, sql):
+    assert play(more, [sql]) == [(sql.split()[0], 0)]
+
+
+def test_a_commit_that_the_relay_has_prevented_is_a_doubt(more):
+    async def program():
+        await perform(more, [f"DO $$ BEGIN {FIRST}; CALL max(); END $$"])
+        return [omission.kind.name for request in answered() for omission in request.omissions]
+
+    assert "UNCONTROLLED_SERVER" in scheduled(program)
+
+
+@pytest.mark.parametrize(("rules", "expected"), [(3, 0), (RULES, 1)])
+def test_a_statement_that_has_run_commits_although_its_client_dies(url, rules, expected):
+    def die_before_the_commit(connection, trip):
+        if trip.request.text == "(autocommit)":
+            connection.drop()
+
+    def program():
+        here.scheduler.loop.servers.on_request.append(die_before_the_commit)
+        with psycopg.connect(url, autocommit=True) as dying, pytest.raises(psycopg.Error):
+            dying.execute(FIRST)
+        with psycopg.connect(url) as connection:
+            (found,) = connection.execute("SELECT max(n) FROM t").fetchone()
+        return found, sum(request.commits for request in answered())
+
+    assert scheduled(program, DelayChooser(Schedule(rules=rules))) == (expected, expected)
+
+
+@pytest.mark.parametrize(("rules", "expected"), [(3, 2), (RULES, 1)])
+def test_no_reset_comes_between_a_statement_and_its_commit(url, rules, expected):
+    def program():
+        faults = ServerFaults(here.scheduler.loop.servers)
+        with psycopg.connect(url, autocommit=True) as connection:
+            connection.execute(FIRST)
+        return sum(count for (kind, _), count in faults.use.chances.items() if kind == RESET)
+
+    assert scheduled(program, DelayChooser(Schedule(faults=(RESET,), rules=rules))) == expected
