@@ -524,7 +524,7 @@ class OmissionKind(BaseKind):
     # Of schedules
     UNREPEATED_FAILURE = _DOUBT, "{}", "make the program independent of all outside its process"
     UNSTARTED_TASK = _DOUBT, "{}", "name one that runs as a task or thread, or is not nested"
-    TIMED_OUT_RUNS = _DOUBT, "{}", "set --max-delay to what the program must survive"
+    TIMED_OUT_RUNS = _DOUBT, "{}", "set --max-delay, or max_delay=, to what the code must survive"
     CUT_RUNS = _DOUBT, "{}", "shorten the program, or raise a --time-limit that is below 20"
     ESCAPED_RUNS = _DOUBT, "{}", "replace that part with one that the loop can schedule"
     CANCELLED_RUNS = _DOUBT, "{}", "catch it there, or cancel another task with cancel=FUNCTION"

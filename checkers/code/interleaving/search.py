@@ -34,7 +34,6 @@ from quorate.harness.event_loop.schedule import (
     PARTITION,
     RESET,
     Schedule,
-    duration,
 )
 from quorate.harness.event_loop.scheduler import UNSCHEDULABLE, AbortKind, AbortReason, DelayChooser
 from quorate.harness.event_loop.threaded.libraries import checked_libraries
@@ -63,7 +62,7 @@ TIME_LIMIT = 10.0
 MAX_DELAY = 120.0
 _ONLY_OF_A_PASS = OmissionKind.THREAD_SWITCHES, OmissionKind.BRIEF_MAIN_DELAY, OmissionKind.NO_ZEROS
 _PATIENT = 1.0
-"""Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
+"""Seconds of delay from which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
 _LONG_RUN = 10  # seconds after which a run is cut off, unless the first took long too
@@ -290,7 +289,8 @@ class _ScheduleSearch:
 
     def _gave_up(self, found: ScheduledRun) -> bool:
         timed_out = found.ending is not None and found.ending.timed_out
-        is_late = timed_out and found.schedule.delay > _PATIENT
+        delay = round(found.schedule.delay, 2)  # one aimed at a timer may be a little short of it
+        is_late = timed_out and delay >= _PATIENT
         is_overdue = found.is_overdue and found.ending is not None
         return (is_late or is_overdue) and self.max_delay is None
 
@@ -322,7 +322,7 @@ class _ScheduleSearch:
         if self._fails(found):
             tally.failed = found
         elif self._gave_up(found):
-            text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
+            text = "ended at a time-out of the program, after a second or more of delays"
             if found.is_overdue:
                 text = "failed after delays had used up a thread's time-out of a second or more"
             tally.omissions[OmissionKind.TIMED_OUT_RUNS.of(text)] += 1

@@ -271,6 +271,10 @@ async def has_a_time_out():
     await asyncio.wait_for(asyncio.to_thread(int), 5)
 
 
+async def has_a_time_out_of_a_second():
+    await asyncio.wait_for(asyncio.to_thread(int), 1)
+
+
 async def starts_a_program():
     with contextlib.suppress(BaseException):
         subprocess.run(["true"], check=True)

@@ -126,6 +126,12 @@ def test_a_library_may_have_its_own_class_of_time_out():
     assert "ended at a time-out of the program" in found.notes[0]
 
 
+def test_a_time_out_of_exactly_a_second_counts_as_long():
+    found = searched("has_a_time_out_of_a_second", schedules=60)
+    assert found, found
+    assert "ended at a time-out of the program" in found.notes[0]
+
+
 def test_a_time_out_after_long_delays_fails_only_on_request():
     found = searched("has_a_time_out", schedules=60)
     assert found
