@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from functools import partial
@@ -35,6 +36,7 @@ T = TypeVar("T")
 _MARKER = "quorate"
 _CASE = "check_instance"
 _DOUBT = "quorate doubt"
+_LISTED = 5  # tests with the same doubt; more get one line, so that they hide no other doubt
 _SILENCE = 10.0  # seconds between lines of progress
 
 pytest_plugins = ["quorate.cli.marker.hooks"]
@@ -104,13 +106,20 @@ def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """List the doubts of all tests above the summary, also under `-q` and with several workers."""
     reports = (report for group in terminalreporter.stats.values() for report in group)
-    lines = [
-        f"{report.outcome.upper()} {report.nodeid} - {text}"
+    doubts = dict.fromkeys(
+        (report.outcome.upper(), report.nodeid, text)
         for report in reports
         if isinstance(report, pytest.TestReport) and report.when == "call"
         for name, text in report.user_properties
         if name == _DOUBT
-    ]
+    )
+    counts = Counter((outcome, text) for outcome, _, text in doubts)
+    lines = []
+    for outcome, test, text in doubts:
+        count = counts[outcome, text]
+        is_folded = count > _LISTED and terminalreporter.verbosity <= 0
+        tests = f"{count:,} tests, which -v lists" if is_folded else test
+        lines.append(f"{outcome} {tests} - {text}")
     if lines:
         terminalreporter.section("doubts of Quorate", yellow=True)
         terminalreporter.line("\n".join(dict.fromkeys(lines)))

@@ -164,3 +164,19 @@ def test_fixtures_that_have_nothing_to_try(pytester):
     ran = pytester.runpytest_subprocess()
     ran.assert_outcomes(passed=2)
     ran.stdout.fnmatch_lines(["*doubt: all runs had the same schedule*", "*no trace was given*"])
+
+
+def test_a_doubt_of_many_tests_is_listed_once(pytester):
+    pytester.makepyfile(
+        """
+        import pytest
+
+        @pytest.mark.parametrize("number", range(6))
+        def test_no_trace(replay_corpus, number):
+            replay_corpus()
+        """
+    )
+    brief = pytester.runpytest_subprocess().stdout.str()
+    assert brief.count("no trace was given") == 1
+    assert "PASSED 6 tests, which -v lists - doubt: " in brief
+    assert pytester.runpytest_subprocess("-v").stdout.str().count("no trace was given") == 6
