@@ -14,6 +14,7 @@ import pytest
 
 from quorate.api.judging.schedules import (
     NOTHING,
+    SHORT_DELAYS,
     UNDELAYED,
     UNSCHEDULED,
     ScheduleJudgement,
@@ -235,7 +236,8 @@ class InterleavedTest:
             if self._mark and not is_saved and found.different == 1 < found.schedules:
                 self._doubts.append(OmissionKind.ONE_SCHEDULE.of())
             return ""
-        text = "\n".join((str(found), *self._saved(found, is_saved=is_saved)))
+        saved = self._saved(found, is_saved=is_saved)
+        text = "\n".join((str(found), *_about_delays(judged), *saved))
         if not (found.failure and outcome.is_reported):
             return text
         for report in [report for report in self._reports if report.failed][:1]:
@@ -270,6 +272,18 @@ class InterleavedTest:
         if not os.environ.get("PYTHONHASHSEED", "").isdigit():
             lines.append("note: sets of strings had a random order; set PYTHONHASHSEED to fix it")
         return lines
+
+
+def _about_delays(judged: ScheduleJudgement) -> list[str]:
+    """The notes for a failure that may be no race, but only a test that is short of time."""
+    found = judged.found
+    if judged.kind != SHORT_DELAYS or found.failure is None:
+        return []
+    seconds = f"{found.failure.schedule.delay:.3g}"
+    return [
+        f"note: the test may only assume short delays: {_outcome(found).assumption}",
+        f"note: if the code need not survive that, give the marker a max_delay below {seconds}",
+    ]
 
 
 def _outcome(found: Interleaving) -> RunOutcome:

@@ -236,6 +236,8 @@ class Scheduler:
         """The time at which the next event completes, as of the last pass."""
         self.is_timed = False
         """True once the program has read a clock, or a thread has waited with a deadline."""
+        self.expiries: list[tuple[float, bytes]] = []
+        """See `RunClock`."""
         self._fresh: list[PendingEvent] = []
         self._counts: dict[str, int] = {}
 

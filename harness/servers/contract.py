@@ -29,6 +29,8 @@ class RunClock(Protocol):
     """The schedule's version of `RULES`, which decides what the points are."""
     is_timed: bool
     """True once the run depends on the time."""
+    expiries: list[tuple[float, bytes]]
+    """The keys that have expired, each after its deadline in the time of `now`."""
 
     def time(self, *, by_program: bool = True) -> float:
         """Read `now`. That takes a microsecond, so that no two readings are equal."""

@@ -14,6 +14,7 @@ from quorate.harness.event_loop.scheduler import SLACK
 from quorate.harness.user_errors import is_foreign, place
 
 _LONG = 1.0  # seconds of delays: tests give their leases and caches about so long to live
+_KEY = 80  # bytes that are shown
 _CLOCKS = {"time", "monotonic", "perf_counter", "current_time", "now", "utcnow"}
 
 
@@ -39,6 +40,9 @@ class TimingAssumptions:
         self._note(decision, text)
         self._delays.append((self._scheduler.now, self._scheduler.now + decision.seconds))
 
+    def _is_within_a_delay(self, when: float) -> bool:
+        return any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays)
+
     def broken(self, error: BaseException | None) -> str:
         """The assumption that the delays so far have broken; empty if there is none, or a fault."""
         taken = [decision for decision, _ in self._scheduler.taken]
@@ -47,8 +51,12 @@ class TimingAssumptions:
         if not any(decision.seconds for decision in taken):
             return ""
         for when, line in self._timers:
-            if any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays):
+            if self._is_within_a_delay(when):
                 return f"a delay outlasts its own sleep or time-out ({line})"
+        for when, key in self._scheduler.expiries:
+            if self._is_within_a_delay(when):
+                name = key[:_KEY].decode(errors="backslashreplace")
+                return f"a delay outlasts the expiry of the key {name}"
         if sum(decision.seconds for decision in taken) >= _LONG:
             return "it needs delays of a second or more"
         if isinstance(error, TimeoutError):

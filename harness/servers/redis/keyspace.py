@@ -249,6 +249,8 @@ class Keyspace:
                 note_omission(_OUTSIDE_EXPIRY)
                 continue
             self._deadlines.expire(number, key, deadline, is_heard=bool(self.listeners))
+            seconds = (date - self.clock.wall * 1000) / 1000
+            self.clock.expiries.append((self.clock.began + seconds, key))
             self.changes += 1
             for hear_expiry in self.listeners:
                 hear_expiry()

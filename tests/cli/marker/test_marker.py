@@ -13,6 +13,9 @@ import pytest
 from quorate.cli import plugin
 from quorate.cli.marker import hooks
 from quorate.tests.depth import when_deep
+from quorate.tests.harness.servers.fixtures import redis_server
+
+__all__ = ["redis_server"]
 
 SUITES = Path(__file__).parent / "suites"
 LATE = """
@@ -59,6 +62,13 @@ def test_each_run_is_the_whole_test(tmp_path, name, texts):
     out = run_suite(name, tmp_path)
     assert [one for one in texts if one not in out] == [], out
     assert not (tmp_path / "shared").exists()
+
+
+def test_a_failure_names_the_key_that_a_delay_has_outlasted(tmp_path, redis_server):
+    pytest.importorskip("redis")
+    out = run_suite("with_redis", tmp_path)
+    assert "assume short delays: a delay outlasts the expiry of the key printer" in out
+    assert "give the marker a max_delay below " in out
 
 
 def test_a_whole_suite_is_summed_up(tmp_path):
