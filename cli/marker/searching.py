@@ -21,6 +21,7 @@ from quorate.api.judging.schedules import (
     judge_schedules,
 )
 from quorate.checkers.code.interleaving import Interleaving
+from quorate.checkers.code.interleaving.search import TIME_LIMIT
 from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.servers.leases import expecting_writes
 from quorate.support.errors import UsageError
@@ -178,6 +179,8 @@ class InterleavedTest:
             program, judged = self._searched(options)
             text = self._reported(judged, is_saved="schedule" in options)
             is_clean = judged.kind == NOTHING
+            if is_clean and "schedule" not in options:
+                self._doubts += _shortfall(judged.found, options)
             if is_clean and not self._has_changed and (name := program.changed.value):
                 self._doubts.append(OmissionKind.UNSEEN_CHANGE.of(name.decode(errors="ignore")))
         except UsageError as error:
@@ -272,6 +275,15 @@ class InterleavedTest:
         if not os.environ.get("PYTHONHASHSEED", "").isdigit():
             lines.append("note: sets of strings had a random order; set PYTHONHASHSEED to fix it")
         return lines
+
+
+def _shortfall(found: Interleaving, options: dict[str, Any]) -> list[Omission]:
+    """The doubt of a search whose time was up before it had the `schedules` that were asked for."""
+    wanted = options.get("schedules")
+    seconds = options.get("share", options.get("time_limit", TIME_LIMIT))
+    if wanted is None or found.schedules >= wanted or found.seconds < seconds:
+        return []
+    return [OmissionKind.FEWER_SCHEDULES.of(f"{found.schedules:,} of {wanted:,}")]
 
 
 def _about_delays(judged: ScheduleJudgement) -> list[str]:

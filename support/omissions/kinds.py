@@ -662,6 +662,7 @@ class OmissionKind(BaseKind):
     BLOCKED_CALL = _DOUBT, "runs were given up in a call that did not return: {}", _FAKE
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
     UNDELAYED_TEST = _DOUBT, "there was no time for a run with delays", "raise the time limit"
+    FEWER_SCHEDULES = _DOUBT, "the time ran out after {} schedules", "raise the time limit"
     ONE_SCHEDULE = (
         _DOUBT,
         "all runs had the same schedule, so no race was tested",

@@ -166,6 +166,21 @@ def test_fixtures_that_have_nothing_to_try(pytester):
     ran.stdout.fnmatch_lines(["*doubt: all runs had the same schedule*", "*no trace was given*"])
 
 
+def test_a_marked_test_says_that_it_had_fewer_runs_than_it_asked_for(pytester):
+    pytester.makepyfile(
+        """
+        import asyncio
+        import pytest
+
+        @pytest.mark.interleave(schedules=10**9, time_limit=3, workers=1)
+        async def test_sleepers():
+            await asyncio.gather(asyncio.sleep(1), asyncio.sleep(1))
+        """
+    )
+    ran = pytester.runpytest_subprocess()
+    ran.stdout.fnmatch_lines(["*doubt: the time ran out after * of 1,000,000,000 schedules*"])
+
+
 def test_a_doubt_of_many_tests_is_listed_once(pytester):
     pytester.makepyfile(
         """
