@@ -35,6 +35,7 @@ _TROUBLE = "530", "531", "532", "533", "57P0", "580"
 _THROUGH_TABLES = frozenset({Trait.READS, Trait.WRITES, Trait.TRIES_LOCK})
 _LASTING = frozenset({Trait.OUTLASTS_DISCARD, Trait.HOLDS, Trait.LISTENS})
 _ENDING = {"commit", "end", "rollback", "abort", "prepare"}
+_UNKNOWN_SETTING = "an unknown setting, in a function or a parameter"
 
 
 class Conversation:
@@ -179,6 +180,10 @@ class Conversation:
         if Trait.SETS_BY_PARAMETER in self.traits:
             self.traits |= traits_of(statement.text)
         self._history |= self.traits
+        is_named_inside = Trait.SETS_BY_PARAMETER in (self.traits | stored) - query.traits
+        is_unknown = is_named_inside or Trait.SETS_UNKNOWN in self.traits | stored
+        if is_unknown and not known.names_unknown_setting(query.text):
+            statement.name(_UNKNOWN_SETTING, OmissionKind.UNCONTROLLED_SERVER)
         if Trait.COMPUTES_WITH_TIMEOUT in self.traits:
             statement.name("an expression that reads a timeout, which Quorate has extended")
         if query.sleep_edits:

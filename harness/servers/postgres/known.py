@@ -46,6 +46,12 @@ _SET = re.compile(
     r"""(?:^\s*set\s+(?:(?:local|session)\s+)?"?(?=[\w.]+"?\s*(?:=|to\b))"""
     r"""|\bset_config\s*\(\s*')([\w.]+)"""
 )
+UNKNOWN_SETTING = (
+    rf"\bset_config\s*\(\s*+(?!\$\d|'\w+\.|'({SETTINGS.pattern})')"
+    rf"|(^|;|\$|\b(begin|then|else|loop))\s*set\s+((local|session)\s+)?+"
+    rf"(?!({SETTINGS.pattern})\b)\w+\s*(=|to\b)"
+)
+"""Finds a change of any other setting in the body of a function."""
 _OPTION = re.compile(r"(?:-c\s*|--)([\w.-]+)=|(-\w)")
 
 
@@ -57,6 +63,11 @@ def unknown_in_command(tag: str, command: sql.Command, text: str) -> Iterator[st
         yield "COPY with a file or a program of the server"
     if command.verb == "set" or "set_config" in command.code:
         yield from _unknown_settings(_SET.findall(text[command.start : command.end].lower()))
+
+
+def names_unknown_setting(text: str) -> bool:
+    """True if `unknown_in_command` finds a setting in a query."""
+    return any(_unknown_settings(_SET.findall(text.lower())))
 
 
 def unknown_in_startup(parameters: dict[str, str]) -> Iterator[str]:

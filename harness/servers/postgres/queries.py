@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import cached_property, lru_cache
 
-from . import display, sleeps, sql, timeouts
+from . import display, known, sleeps, sql, timeouts
 
 _CALL = re.compile(r'(\binto\s+[\w".]+)|("[^"(]++"|(?<![\w$])[\w$]++)\s*\(')
 _BUILT_IN = re.compile(
@@ -58,6 +58,7 @@ class Trait(Enum):
     )
     """Above all a setting of its own, which stays defined and empty."""
     SETS_BY_PARAMETER = r"\bset_config\s*\(\s*\$\d"
+    SETS_UNKNOWN = known.UNKNOWN_SETTING
     CHANGES_LOGINS = r"\b(alter|drop|create)\s+(role|user|database|system)\b"
 
     __hash__ = object.__hash__  # Enum's own is slow, and each round trip asks a dozen times.

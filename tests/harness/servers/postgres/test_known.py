@@ -132,6 +132,28 @@ def test_a_doubt_names_the_unknown(url, sql, subject):
     assert doubts(url, lambda connection: connection.execute(sql)) == subject
 
 
+@pytest.mark.parametrize(
+    ("setting", "is_unknown"), [("exit_on_error", True), ("enable_sort", False)]
+)
+@pytest.mark.parametrize("way", ["parameter", "function", "trigger"])
+def test_an_unknown_setting_is_named_wherever_it_is_set(
+    database, intercepted, setting, is_unknown, way
+):
+    url = database(
+        f"CREATE FUNCTION tune() RETURNS void AS $$ SET LOCAL {setting} = on $$ LANGUAGE sql;"
+        "CREATE FUNCTION tuning() RETURNS trigger LANGUAGE plpgsql AS "
+        f"$$ BEGIN PERFORM set_config('{setting}', 'on', true); RETURN NEW; END $$;"
+        "CREATE TABLE t (n int);"
+        "CREATE TRIGGER tuned BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION tuning()"
+    )
+    request = {
+        "parameter": ("SELECT set_config(%s, 'on', true)", [setting]),
+        "function": ("SELECT tune()",),
+        "trigger": ("INSERT INTO t VALUES (1)",),
+    }[way]
+    assert ("unknown setting" in doubts(url, lambda link: link.execute(*request))) is is_unknown
+
+
 def test_a_function_of_an_extension_is_unknown(database, intercepted):
     url = database(
         "CREATE EXTENSION moddatetime; CREATE TABLE stamped (at timestamptz); CREATE TRIGGER stamp "
