@@ -73,7 +73,7 @@ class PostgresSession:
                 if self._conversation.needs_own_commit(found[0]):
                     found[0].defers_commit = True
                     commit = ImplicitCommit(found[0].codec)
-                    commit.is_sequel = self._relay.clock.rules > 3
+                    commit.is_sequel = self._relay.clock.rules > 2
                     found[0].sequel = commit if commit.is_sequel else None
                     found.append(commit)
         return found

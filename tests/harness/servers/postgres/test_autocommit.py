@@ -25,6 +25,7 @@ from quorate.tests.harness.servers.postgres.scripts import (
 
 asyncpg = pytest.importorskip("asyncpg")
 
+NEXT = "UPDATE t SET n = (SELECT max(n) + 1 FROM t) WHERE id = 1"
 ONCE = "INSERT INTO notes SELECT 'a' WHERE NOT EXISTS (SELECT FROM notes)"
 TAKE = "INSERT INTO seats VALUES (1)"
 HOLDER = ["BEGIN", TAKE, 9, "ROLLBACK"]
@@ -201,7 +202,7 @@ def test_a_commit_that_the_relay_has_prevented_is_a_doubt(more):
     assert "UNCONTROLLED_SERVER" in scheduled(program)
 
 
-@pytest.mark.parametrize(("rules", "expected"), [(3, 0), (RULES, 1)])
+@pytest.mark.parametrize(("rules", "expected"), [(2, 0), (RULES, 1)])
 def test_a_statement_that_has_run_commits_although_its_client_dies(url, rules, expected):
     def die_before_the_commit(connection, trip):
         if trip.request.text == "(autocommit)":
@@ -210,7 +211,7 @@ def test_a_statement_that_has_run_commits_although_its_client_dies(url, rules, e
     def program():
         here.scheduler.loop.servers.on_request.append(die_before_the_commit)
         with psycopg.connect(url, autocommit=True) as dying, pytest.raises(psycopg.Error):
-            dying.execute(FIRST)
+            dying.execute(NEXT)
         with psycopg.connect(url) as connection:
             (found,) = connection.execute("SELECT max(n) FROM t").fetchone()
         return found, sum(request.commits for request in answered())
@@ -218,12 +219,12 @@ def test_a_statement_that_has_run_commits_although_its_client_dies(url, rules, e
     assert scheduled(program, DelayChooser(Schedule(rules=rules))) == (expected, expected)
 
 
-@pytest.mark.parametrize(("rules", "expected"), [(3, 2), (RULES, 1)])
+@pytest.mark.parametrize(("rules", "expected"), [(2, 2), (RULES, 1)])
 def test_no_reset_comes_between_a_statement_and_its_commit(url, rules, expected):
     def program():
         faults = ServerFaults(here.scheduler.loop.servers)
         with psycopg.connect(url, autocommit=True) as connection:
-            connection.execute(FIRST)
+            connection.execute(NEXT)
         return sum(count for (kind, _), count in faults.use.chances.items() if kind == RESET)
 
     assert scheduled(program, DelayChooser(Schedule(faults=(RESET,), rules=rules))) == expected
