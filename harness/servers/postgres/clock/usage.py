@@ -31,6 +31,7 @@ _TYPES = frozenset({"timestamp", "timestamptz", "date", "time", "timetz", "zone"
 _COMPARING = frozenset({"<", ">", "<=", ">=", "-", "@>", "<@", "between", "overlaps", "age"})
 _QUOTING_CODE = frozenset({"execute", "function", "procedure"})
 _CLOCK_CALL = re.compile(r"\b(now|\w+_timestamp)\(\)|\b(current_(date|time)|localtime)(stamp)?\b")
+_TRANSACTION_START = frozenset({"now", "transaction_timestamp", "current_timestamp"})
 _ENDING = frozenset({"commit", "rollback", "abort"})
 NOTABLE = frozenset(
     {*REPLACED, *SEEDED, *_DECIDING, *_VARYING, *_ENDING, "age", "tablesample", "setseed"}
@@ -102,6 +103,8 @@ def _read_phrase(phrase: Phrase, usage: Usage) -> None:
     usage.readings |= {(call, names[3] if fills_row else "") for call in calls}
     reads_clock = bool(calls - UUID_FUNCTIONS)
     usage.reads_calendar |= reads_clock and bool(_CALENDAR_FIELD.search(" ".join(names)))
+    if "statement_timestamp" in calls and calls & _TRANSACTION_START:
+        usage.deciding.add("the time between the starts of a transaction and of its statement")
     if usage.outdates_settings:
         usage.late_names.update(names)
         usage.deciding.update([LATE_TIME] if reads_clock else [])

@@ -182,3 +182,21 @@ def test_an_unknown_message_is_named_and_the_server_answers_it(url):
 
     answer, named = scheduled(program)
     assert (b"08P01" in answer, named) == (True, ["the message '?' of the protocol"])
+
+
+@pytest.mark.parametrize(
+    ("sql", "is_named"),
+    [
+        ("SELECT now() = statement_timestamp()", True),
+        ("SELECT statement_timestamp() - CURRENT_TIMESTAMP", True),
+        ("SELECT statement_timestamp()", False),
+    ],
+)
+def test_the_gap_between_a_transaction_and_its_statement_is_named(url, sql, is_named):
+    def program():
+        with psycopg.connect(url) as connection:
+            connection.execute(sql)
+
+    with outside.recording() as record:
+        scheduled(program)
+    assert ("the starts of a transaction" in str(record.doubts(()))) is is_named
