@@ -54,6 +54,12 @@ LANGUAGES = {
         implementation={"adapter": "glue:Server"},
         toolchain="Python 3.11",
     ),
+    "python-full": NodeLanguage(
+        raft="raft.py",
+        glue="glue.py",
+        implementation={"adapter": "glue:Server"},
+        toolchain="Python 3.11",
+    ),
     "go": NodeLanguage(
         raft="raft.go",
         glue="glue.go",

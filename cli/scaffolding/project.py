@@ -101,7 +101,7 @@ def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
     for name, (template, about) in _FILLED_IN.items():
         text = Template(_template(template)).substitute(language.placeholders())
         plan.files.append(ScaffoldFile(name, text, about))
-    if nodes == "python":
+    if "adapter" in language.implementation:
         test = _template("nodes/python/test_my_raft.py")
         plan.files.append(ScaffoldFile("tests/test_my_raft.py", test, "the same check for pytest"))
     if "build" in language.implementation:

@@ -57,7 +57,7 @@ def replace_the_readmes_line(code):
     replace(Path("specs", file), rf"\S.*{words}.*", code)
 
 
-@pytest.mark.parametrize("language", ["python", *PROGRAMS])
+@pytest.mark.parametrize("language", ["python", "python-full", *PROGRAMS])
 def test_the_project_passes(quorate, raft):
     replace(Path("specs/manifest.toml"), "runs = 100", by_depth("runs = 6", "runs = 100"))
     with Path("pyproject.toml").open("a") as settings:
