@@ -125,6 +125,7 @@ def shows_safe_at(spec: VotingSpec, ballot: int, value: ProposedValue) -> bool:
 
 
 @named("VotesSafe")
+@for_nodes(stricter=True)
 @invariant
 def votes_safe(spec: VotingSpec) -> bool:
     """VotesSafe: a value that is voted for in a ballot is safe at that ballot."""
@@ -136,6 +137,7 @@ def votes_safe(spec: VotingSpec) -> bool:
 
 
 @named("OneValuePerBallot")
+@for_nodes(stricter=True)
 @invariant
 def one_value_per_ballot(spec: VotingSpec) -> bool:
     """OneValuePerBallot: all votes of a ballot are for the same value."""
@@ -150,6 +152,7 @@ def one_value_per_ballot(spec: VotingSpec) -> bool:
 
 
 @named("P1a")
+@for_nodes(stricter=True)
 @step_property
 def votes_are_kept(spec: VotingSpec, after: VotingSpec) -> bool:
     """P1a: an acceptor never votes in a ballot below its promise."""

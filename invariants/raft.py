@@ -176,7 +176,7 @@ def committed_on_majority(spec: ReplicatedLogSpec) -> bool:
 
 
 @named("CommitsWhatItMay")
-@for_nodes(lags=True)
+@for_nodes(lags=True, stricter=True)
 @invariant
 def commits_what_it_may(spec: ReplicatedLogSpec) -> bool:
     """A leader commits, once it knows that a majority has an entry of its term (5.3, 5.4.2).
@@ -207,7 +207,7 @@ def _commits_what_all_store(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -
 
 
 @named("CommitsByOwnTerm")
-@for_nodes(always=True, unless=_commits_what_all_store)
+@for_nodes(always=True, unless=_commits_what_all_store, stricter=True)
 @step_property
 def commits_by_own_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A leader advances commitIndex only to an entry of its own term (5.4.2)."""
@@ -222,6 +222,7 @@ def commits_by_own_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bo
 
 
 @named("NextAboveMatch")
+@for_nodes(stricter=True)
 @invariant
 def next_above_match(spec: ReplicatedLogSpec) -> bool:
     """A leader never resends an acknowledged entry: nextIndex > matchIndex (5.3)."""
@@ -244,7 +245,7 @@ def _votes_for_the_winner(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> 
 
 
 @named("OneVotePerTerm")
-@for_nodes(unless=_votes_for_the_winner)
+@for_nodes(unless=_votes_for_the_winner, stricter=True)
 @step_property
 def one_vote_per_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server votes for at most one candidate in a given term (5.2): votedFor stays."""
@@ -264,7 +265,7 @@ def _has_lost_its_term(spec: LogAndLeadersSpec) -> bool:
 
 
 @named("VotesForCandidates")
-@for_nodes(unless=_has_lost_its_term)
+@for_nodes(unless=_has_lost_its_term, stricter=True)
 @invariant
 def votes_for_candidates(spec: ReplicatedLogSpec) -> bool:
     """A server's vote is for a candidate that has reached the server's term (5.2).
@@ -280,6 +281,7 @@ def votes_for_candidates(spec: ReplicatedLogSpec) -> bool:
 
 
 @named("TermMonotonic")
+@for_nodes(stricter=True)
 @step_property
 def term_monotonic(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server's currentTerm increases monotonically, even across crashes (Figure 2)."""
@@ -287,6 +289,7 @@ def term_monotonic(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
 
 
 @named("CommitMonotonic")
+@for_nodes(stricter=True)
 @step_property
 def commit_monotonic(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
     """From start to crash, commitIndex increases monotonically (Figure 2)."""
@@ -298,6 +301,7 @@ def commit_monotonic(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
 
 
 @named("MatchMonotonic")
+@for_nodes(stricter=True)
 @step_property
 def match_monotonic(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """As long as a server leads a term, matchIndex increases monotonically (Figure 2)."""

@@ -15,6 +15,7 @@ from quorate.language import (
     Nodes,
     Set,
     derives,
+    for_nodes,
     invariant,
     is_quorum,
     named,
@@ -48,6 +49,7 @@ def election_safety(spec: ElectionSpec) -> bool:
 
 
 @named("OneVotePerTerm")
+@for_nodes(stricter=True)
 @invariant
 def one_vote_per_term(spec: ElectionSpec) -> bool:
     """A server votes for at most one candidate in a given term (5.2)."""
@@ -60,6 +62,7 @@ def one_vote_per_term(spec: ElectionSpec) -> bool:
 
 
 @named("votes-are-of-seen-terms")
+@for_nodes(stricter=True)
 @invariant
 def votes_are_of_seen_terms(spec: ElectionSpec) -> bool:
     """A server has not voted in any term above its currentTerm."""
@@ -67,6 +70,7 @@ def votes_are_of_seen_terms(spec: ElectionSpec) -> bool:
 
 
 @named("votes-are-remembered")
+@for_nodes(stricter=True)
 @invariant
 def votes_are_remembered(spec: ElectionSpec) -> bool:
     """A server that has voted in its current term knows that it has."""
@@ -78,6 +82,7 @@ def votes_are_remembered(spec: ElectionSpec) -> bool:
 
 
 @named("leaders-have-a-majority")
+@for_nodes(stricter=True)
 @invariant
 def leaders_have_a_majority(spec: ElectionSpec) -> bool:
     """A leader has the votes of a majority, in its term."""

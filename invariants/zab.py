@@ -112,6 +112,7 @@ def primary_integrity(spec: Zab) -> bool:
 
 
 @named("PrimaryUniqueness")
+@for_nodes(stricter=True)
 @invariant
 def primary_uniqueness(spec: Zab) -> bool:
     """An epoch has at most one established leader."""
@@ -119,6 +120,7 @@ def primary_uniqueness(spec: Zab) -> bool:
 
 
 @named("InitialHistoryIntegrity")
+@for_nodes(stricter=True)
 @invariant
 def initial_history_integrity(spec: Zab) -> bool:
     """An established epoch's initial history begins all later ones."""
@@ -141,6 +143,7 @@ def commit_consistency(spec: Zab) -> bool:
 
 
 @named("HistoryConsistency")
+@for_nodes(stricter=True)
 @invariant
 def history_consistency(spec: Zab) -> bool:
     """In phase 3 of an epoch, one saved history is a prefix of the other."""
@@ -164,6 +167,7 @@ def delivered_is_durable(spec: Zab) -> bool:
 
 
 @named("phases-are-kept")
+@for_nodes(stricter=True)
 @invariant
 def phases_are_kept(spec: Zab) -> bool:
     """A server has a leader outside the election, and no waiting write outdates its ACK-E."""

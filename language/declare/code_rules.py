@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import Any, TypeVar
 
 from quorate.support.errors import UsageError
 
-from ..base.kinds import Kind
+from ..base.kinds import Kind, PropertyKind
 from .declarations import mark_given_by, mark_of
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -39,6 +39,9 @@ class ForNodesMark:
     lags: bool = False
     unless: Callable[..., object] | None = None
     replaces: str = ""
+    stricter: bool = False
+    only: PropertyKind | None = None
+    """The kind of a claim that is for free nodes only, and so has lost its own mark."""
 
 
 RuleMark = DerivesMark | RecoversMark | ForNodesMark
@@ -73,14 +76,29 @@ def for_nodes(
     lags: bool = False,
     unless: Callable[..., object] | None = None,
     replaces: str = "",
+    stricter: bool = False,
+    only: bool = False,
 ) -> Callable[[F], F]:
     """Adjust a claim for free nodes, whose design may differ from the spec's.
 
     With `always`, it counts even if the manifest leaves it out. An invariant that `lags` may be
     false for a while. `unless` takes the claim's arguments, and is true of a harmless violation.
     A plain function that `replaces` a claim or a method is evaluated in its place.
+    A claim that is `stricter` than safety says so when it fails. With `only`, no engine for specs
+    sees the claim.
     """
-    return lambda function: _marked(function, ForNodesMark(always, lags, unless, replaces))
+    mark = ForNodesMark(always, lags, unless, replaces, stricter)
+
+    def decorate(function: F) -> F:
+        if not only:
+            return _marked(function, mark)
+        kind = getattr(mark_of(function), "kind", None)
+        if not isinstance(kind, PropertyKind):
+            raise UsageError("write @for_nodes(only=True) above @invariant or @step_property")
+        del vars(function)["__quorate__"]
+        return _marked(function, replace(mark, always=True, only=kind))
+
+    return decorate
 
 
 def rule_mark(function: object) -> RuleMark | None:

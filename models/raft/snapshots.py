@@ -21,6 +21,7 @@ from ...language import (
     durable,
     each,
     empty,
+    for_nodes,
     invariant,
     is_quorum,
     parameter,
@@ -251,6 +252,7 @@ class RaftSnapshots(Raft):
             self.snapshot_index[s] <= self.commit_index[s] for s in self.servers if self.up[s]
         )
 
+    @for_nodes(stricter=True)
     @step_property
     def snapshot_monotonic(self, after: RaftSnapshots) -> bool:
         """A snapshot is replaced by those of a larger index only (Figure 13, step 5)."""

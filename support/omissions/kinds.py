@@ -514,6 +514,8 @@ class OmissionKind(BaseKind):
     )
     UNTRIED_TRACE = _DOUBT, "traces that could not have failed: {}", "replay them on an adapter"
     SKIPPED_CLAIM = _LIMIT, "claims under `skip`: {}", "take them out of that option"
+    OPTIONAL_CLAIM = _LIMIT, "further claims: {}", "report these variables in full"
+    VACUOUS_CLAIM = _LIMIT, "claims that no report could break: {}", "check the spec's parameters"
     DESIGN_CLAIM = _LIMIT, "claims that no finite run decides: {}", "check them on the spec"
     UNCHECKED_ANSWERS = _LIMIT, "the clients' answers", "set the nodes' option `answers`"
     SPARED_HOST = _LIMIT, "crashes of {}", "set the nodes' option `restarts`"

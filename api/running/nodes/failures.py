@@ -44,7 +44,7 @@ def summarised(
 
     The file is also named after a `replayed` trace, since many traces can break the same claim.
     """
-    headline = plain(_headline(failure))
+    headline = plain(_headline(failure, tester))
     meta = TraceMeta(
         model=plan.named.name,
         parameters=stored(tester.instance.parameters),
@@ -88,8 +88,14 @@ def summarised(
     return replace(summary, path=path, replay=again), ""
 
 
-def _headline(failure: NodeFailure) -> str:
+def _is_stricter(failure: NodeFailure, tester: NodeTester) -> bool:
+    return failure.name in tester.monitor.coverage().stricter
+
+
+def _headline(failure: NodeFailure, tester: NodeTester) -> str:
     match failure.kind:
+        case FailureKind.CLAIM if _is_stricter(failure, tester):
+            return f"{failure.name} is broken in the code's own state (stricter than safety)"
         case FailureKind.CLAIM:
             return f"{failure.name} is broken in the code's own state"
         case FailureKind.PANIC:
@@ -104,6 +110,8 @@ def _headline(failure: NodeFailure) -> str:
 def _details(failure: NodeFailure, plan: ClusterPlan, tester: NodeTester) -> Iterator[str]:
     if failure.kind is FailureKind.CLAIM and (text := tester.monitor.text_of(failure.name)):
         yield text
+    if _is_stricter(failure, tester):
+        yield "if your design is safe without this claim, list it in the nodes' option `skip`"
     lines = failure.text.splitlines()
     yield from lines[1:] if failure.kind is FailureKind.PANIC else lines
     if failure.kind is FailureKind.ANSWERS and not tester.options.is_timed:

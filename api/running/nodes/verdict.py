@@ -155,6 +155,9 @@ def _why_undecided(result: NodeResult) -> str:
 def _of_claims(coverage: ClaimCoverage) -> Iterator[Omission]:
     for name, variables in coverage.lacking.items():
         yield OmissionKind.UNREPORTED_VARIABLE.of(f"{name} (needs {', '.join(variables)})")
+    for name, variables in coverage.optional.items():
+        yield OmissionKind.OPTIONAL_CLAIM.of(f"{name} (needs {', '.join(variables)})")
+    yield from OmissionKind.VACUOUS_CLAIM.each(coverage.vacuous)
     for reason in dict.fromkeys(coverage.undefined.values()):
         names = (name for name, own in coverage.undefined.items() if own == reason)
         yield OmissionKind.UNDEFINED_CLAIM.of(", ".join(names), reason)

@@ -66,6 +66,12 @@ class ClaimCoverage:
     """True if the reported variables suffice for some rule of progress."""
     ambiguous: tuple[str, ...] = ()
     """The guesses about reported values that have two readings."""
+    vacuous: tuple[str, ...] = ()
+    """The claims that have read nothing which the nodes report, so that no report breaks them."""
+    optional: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """Like `lacking`, for the claims that are for free nodes only. The spec does not need them."""
+    stricter: tuple[str, ...] = ()
+    """The claims that a design may break, and still be safe."""
 
 
 @dataclass(frozen=True)

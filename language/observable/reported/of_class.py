@@ -206,8 +206,15 @@ class ReportedClass:
             mark = ForNodesMark()
         if mark.lags and kind is not PropertyKind.ALWAYS:
             raise UsageError(f"{name} cannot lag, since it is no invariant")
-        self.claims[name] = ReportedClaim(kind, mark.lags, _first_line(function))
+        text = _first_line(function)
         function = self._replacements.get(name, function)
+        self.claims[name] = ReportedClaim(
+            kind=kind,
+            lags=mark.lags,
+            text=text,
+            is_stricter=mark.stricter or getattr(rule_mark(function), "stricter", False),
+            is_for_nodes_only=mark.only is not None,
+        )
         self._functions[name] = function
         self._tests[name] = _test_of(function, mark.unless)
 
@@ -429,7 +436,7 @@ def _first_line(function: Function) -> str:
 
 
 def _kind_of(function: Function) -> Any:
-    return getattr(mark_of(function), "kind", None)
+    return getattr(rule_mark(function), "only", None) or getattr(mark_of(function), "kind", None)
 
 
 def _require_states(function: Function, counts: Collection[int]) -> None:

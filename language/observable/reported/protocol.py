@@ -53,6 +53,9 @@ class ReportedClaim(NamedTuple):
     kind: PropertyKind
     lags: bool
     text: str
+    is_stricter: bool = False
+    """True if a design may break it, and still be safe."""
+    is_for_nodes_only: bool = False
 
 
 class DerivationRule(NamedTuple):

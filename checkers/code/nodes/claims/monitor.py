@@ -242,9 +242,16 @@ class ClaimMonitor:
                 undefined[name] = reason
         claimed = {variable for name in safety for variable in reads[name]}
         constant = self._cluster.ever_reported - self._cluster.ever_changed
+        claims = self._semantics.claims
+        evaluated = [name for name in safety if name not in lacking and name not in undefined]
+        vacuous = [n for n in evaluated if reads[n].isdisjoint(self._cluster.ever_reported)]
+        optional = [name for name in reads if claims[name].is_for_nodes_only]
         return ClaimCoverage(
-            judged=tuple(n for n in safety if n not in lacking and n not in undefined),
-            lacking=lacking,
+            judged=tuple(name for name in evaluated if name not in vacuous),
+            vacuous=tuple(vacuous),
+            stricter=tuple(name for name in safety if claims[name].is_stricter),
+            lacking={name: lacking[name] for name in lacking if name not in optional},
+            optional={name: lacking[name] for name in lacking if name in optional},
             undefined=undefined,
             skipped=self._skipped,
             of_the_design=tuple(self._semantics.design_claims),

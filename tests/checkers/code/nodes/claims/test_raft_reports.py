@@ -388,3 +388,11 @@ def test_a_follower_that_loses_a_committed_entry_is_not_the_leaders_fault():
     cluster = raft(FOLLOWER | {"current_term": 1, "log": [A], "commit_index": 1})
     assert not cluster.report(1, role="leader")
     assert cluster.report(2, log=[]) == ["CommittedOnMajority"]
+
+
+def test_a_claim_that_reads_nothing_reported_is_not_judged():
+    cluster = raft(FOLLOWER | {"logged_configurations": {}}, name="raft-full", fresh=["values"])
+    cluster.report(1, current_term=2)
+    coverage = cluster.coverage()
+    assert "removed_not_needed" in coverage.vacuous  # The members stay the same.
+    assert "removed_not_needed" not in coverage.judged
