@@ -117,7 +117,6 @@ class LaneRun:
 
         def start_others(moment: Moment) -> None:
             while starts and moment == case.meeting:
-                self.is_interrupted |= bool(driver.applying) or moments.has_work(LATE)
                 moments.preempt()
                 moments.end()
                 starts.pop(0)()

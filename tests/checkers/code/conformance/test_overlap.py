@@ -89,6 +89,23 @@ class Right:
 
     def close(self): ...
 
+class CountsOverlaps(Right):
+    busy, has_overlapped = 0, False
+
+    async def apply(self, label, before, after):
+        self.has_overlapped |= self.busy > 0
+        self.busy += 1
+        try:
+            await asyncio.sleep(0)
+            await asyncio.sleep(0)
+            return await super().apply(label, before, after)
+        finally:
+            self.busy -= 1
+
+    def close(self):
+        with open("overlaps.log", "a") as log:
+            log.write("x" * self.has_overlapped)
+
 class BothAreToldYes(Right):
     async def book(self, client):
         return await self.take(client) if self.owner is None else await super().book(client)
@@ -263,7 +280,12 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     assert (found["verdict"], found["steps_overlapped"]) == ("conforms", True)
     assert found["overlaps"]["cases"] > 10
     assert found["overlaps"]["schedules"] + found["overlaps"]["uninterrupted"] == RUNS
-    assert found["overlaps"]["schedules"] > RUNS // 4, found["overlaps"]
+    assert found["overlaps"]["schedules"] > RUNS // 8, found["overlaps"]
+
+
+def test_a_step_that_begins_just_after_the_other_has_ended_is_no_overlap(conform):
+    counted = conform("CountsOverlaps", runs=200).json["overlaps"]["schedules"]
+    assert 20 < counted <= len(Path("overlaps.log").read_bytes())
 
 
 def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
