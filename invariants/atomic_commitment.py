@@ -19,6 +19,7 @@ from quorate.language import (
     Set,
     always_possible,
     derives,
+    for_nodes,
     invariant,
     named,
     recovers,
@@ -203,6 +204,18 @@ def two_phase_outcomes(spec: two.TwoPhaseCommitSystem) -> None:
         spec.coordinator_decisions.add(spec.coordinator_outcome())
 
 
+@named("YesIsRemembered")
+@for_nodes(only=True, stricter=True)
+@invariant
+def two_phase_yes_is_remembered(spec: two.TwoPhaseCommitSystem) -> bool:
+    """A participant that has voted Yes stays uncertain until it decides, even across crashes."""
+    return all(
+        spec.state[p] is not two.State.WORKING
+        for p in spec.participants
+        if spec.up[p] and spec.voted_yes(p) and not decided(spec, p)
+    )
+
+
 @recovers
 def two_phase_ends(before: two.TwoPhaseCommitSystem, spec: two.TwoPhaseCommitSystem) -> bool:
     """The coordinator stops collecting votes, and no participant stays uncertain."""
@@ -228,6 +241,21 @@ def three_phase_failures(spec: three.ThreePhaseCommitSystem, node: Node) -> None
 def three_phase_coordinator_failure(spec: three.ThreePhaseCommitSystem) -> None:
     """The coordinator counts as failed after any crash."""
     spec.coordinator_has_failed = True
+
+
+@named("YesIsRemembered")
+@for_nodes(only=True, stricter=True)
+@step_property
+def three_phase_yes_is_remembered(
+    spec: three.ThreePhaseCommitSystem, after: three.ThreePhaseCommitSystem
+) -> bool:
+    """A participant that has voted Yes remembers that until it decides, even across crashes."""
+    waiting = three.State.UNCERTAIN, three.State.PREPARED
+    return all(
+        after.state[p] is not three.State.INITIAL
+        for p in spec.participants
+        if spec.state[p] in waiting
+    )
 
 
 @recovers
@@ -270,6 +298,32 @@ def quorum_votes(spec: quorum.QuorumCommit) -> None:
     for site in spec.sites:
         if spec.state[site] is quorum.State.UNCERTAIN:
             spec.vote[site] = quorum.Vote.YES
+
+
+@named("YesIsRemembered")
+@for_nodes(only=True, stricter=True)
+@step_property
+def quorum_yes_is_remembered(spec: quorum.QuorumCommit, after: quorum.QuorumCommit) -> bool:
+    """A site that has voted Yes remembers that until it decides, even across crashes."""
+    return all(
+        after.state[s] is not quorum.State.INITIAL
+        for s in spec.sites
+        if spec.voted_yes(s) and not spec.decided(s)
+        if spec.state[s] is not quorum.State.INITIAL
+    )
+
+
+@named("CountersMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def counters_monotonic(spec: quorum.QuorumCommit, after: quorum.QuorumCommit) -> bool:
+    """Until a site decides, its Last_Elected and Last_Attempt never fall, even across crashes."""
+    return all(
+        after.last_elected[s] >= spec.last_elected[s]
+        and after.last_attempt[s] >= spec.last_attempt[s]
+        for s in spec.sites
+        if not (spec.decided(s) or after.decided(s))
+    )
 
 
 @recovers

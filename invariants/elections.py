@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from quorate.language import eventually, eventually_always, invariant, is_quorum, named, recovers
+from quorate.language import (
+    eventually,
+    eventually_always,
+    for_nodes,
+    invariant,
+    is_quorum,
+    named,
+    recovers,
+)
 
 if TYPE_CHECKING:
     from quorate.models.leader_election.bully import Bully
@@ -104,6 +112,17 @@ def election_settles(spec: Election) -> bool:
     """A quorum does not look for a leader for ever."""
     looking = {server for server in spec.servers if spec.vote[server] is not None}
     return not is_quorum(looking, spec.servers)
+
+
+@for_nodes(only=True, stricter=True)
+@invariant
+def votes_for_no_worse(spec: Election) -> bool:
+    """A server votes for no candidate whose history is behind its own."""
+    return all(
+        (vote.epoch, vote.zxid) >= (own.epoch, own.zxid)
+        for server in spec.servers
+        if (vote := spec.vote[server]) is not None and (own := spec.own[server]) is not None
+    )
 
 
 @recovers

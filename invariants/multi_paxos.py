@@ -2,7 +2,15 @@
 
 from __future__ import annotations
 
-from quorate.language import always_possible, derives, for_nodes, invariant, recovers, step_property
+from quorate.language import (
+    always_possible,
+    derives,
+    for_nodes,
+    invariant,
+    named,
+    recovers,
+    step_property,
+)
 from quorate.models.paxos.multi import Accept, Accepted, MultiPaxos
 
 
@@ -72,6 +80,40 @@ def executes_again(before: MultiPaxos, spec: MultiPaxos) -> bool:
     """Every replica executes a slot that none had executed when the faults ended."""
     known = max(len(before.executed[replica]) for replica in spec.replicas)
     return all(len(spec.executed[replica]) > known for replica in spec.replicas)
+
+
+@named("PromiseMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def promise_monotonic(spec: MultiPaxos, after: MultiPaxos) -> bool:
+    """An acceptor's promise never falls, even across crashes. A vote is a promise too."""
+    return all(
+        after.max_bal[a] >= spec.max_bal[a]
+        or any(vote and vote.ballot >= spec.max_bal[a] for vote in after.votes[a].values())
+        for a in spec.acceptors
+    )
+
+
+@named("VoteMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def vote_monotonic(spec: MultiPaxos, after: MultiPaxos) -> bool:
+    """Until a slot is chosen, an acceptor gives up its vote there only for a later one."""
+    return all(
+        ((new := after.votes[a][slot]) is not None and new.ballot >= old.ballot)
+        or any(accept.slot == slot and after.is_chosen(accept) for accept in after.accepts)
+        for a in spec.acceptors
+        for slot, old in spec.votes[a].items()
+        if old is not None
+    )
+
+
+@named("OneValuePerBallot")
+@for_nodes(only=True, stricter=True)
+@invariant
+def one_value_per_ballot(spec: MultiPaxos) -> bool:
+    """In each slot, all votes of a ballot are for the same command."""
+    return len({(accept.ballot, accept.slot) for accept in spec.accepts}) == len(spec.accepts)
 
 
 @for_nodes(replaces="all_executed")

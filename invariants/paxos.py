@@ -363,6 +363,36 @@ def chooses(before: PaxosSystem, spec: PaxosSystem) -> bool:
     return any(spec.is_chosen(value) for value in spec.values)
 
 
+def _promise(spec: PaxosSystem, acceptor: Acceptor) -> int:
+    """A vote is a promise too, and code may keep the two apart."""
+    vote = spec.vote[acceptor]
+    return max(spec.max_bal[acceptor], -1 if vote is None else vote.ballot)
+
+
+@named("PromiseMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def promise_monotonic(spec: PaxosSystem, after: PaxosSystem) -> bool:
+    """Until a value is chosen, an acceptor's promise never falls, even across crashes."""
+    return all(_promise(after, a) >= _promise(spec, a) for a in spec.acceptors) or bool(
+        _chosen(spec)
+    )
+
+
+@named("VoteMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def vote_monotonic(spec: PaxosSystem, after: PaxosSystem) -> bool:
+    """An acceptor gives up its vote only for a later one, or once the value is learned."""
+
+    def is_kept(old: Vote | None, new: Vote | None) -> bool:
+        if old is None or (new is not None and new.ballot >= old.ballot):
+            return True
+        return any(after.decided[learner] for learner in spec.learners)
+
+    return all(is_kept(spec.vote[a], after.vote[a]) for a in spec.acceptors)
+
+
 # Real ballots are large and far apart, so these loop over the votes and not over all numbers.
 
 

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol, cast
 
+from quorate.invariants.raft_scenarios import *  # noqa: F403 - rules are looked for beside the claims
 from quorate.language import (
     CannotJudge,
     Map,
@@ -31,6 +32,7 @@ from quorate.language import (
     step_witness,
     witness,
 )
+from quorate.models.raft.spec import Raft, Role
 
 _MOST_OWN_ENTRIES = 5
 """More different entries in one term than this may be commands in an unknown encoding."""
@@ -443,6 +445,145 @@ def _leaders_lack_nothing(spec: ReplicatedLogSpec) -> bool:
         if spec.leads(leader)
         for server in spec.servers
         if spec.current_term[server] <= spec.current_term[leader]
+    )
+
+
+# These fail at the step of a mistake, where safety would need several more faults.
+
+
+def _has_entry(spec: ReplicatedLogSpec, server: Node, index: int, term: int) -> bool:
+    return index <= len(spec.log[server]) and spec.log[server][index - 1].term == term
+
+
+def _last_entry(spec: ReplicatedLogSpec, server: Node) -> tuple[int, int]:
+    """The term and index of the last entry. The log with the larger pair is more up-to-date."""
+    log = spec.log[server]
+    return (log[-1].term if log else 0), len(log)
+
+
+def _open_indexes(spec: ReplicatedLogSpec, server: Node) -> range:
+    """The indexes from commitIndex on. A snapshot may hide the entries before it."""
+    return range(max(known_committed(spec, server), 1), len(spec.log[server]) + 1)
+
+
+@named("LogTermsMonotonic")
+@for_nodes(only=True, stricter=True)
+@invariant
+def log_terms_monotonic(spec: LogAndLeadersSpec) -> bool:
+    """The terms in a log never fall, also from a snapshot to the entries behind it (5.3, 7)."""
+    return all(
+        spec.log[s][index - 1].term <= spec.log[s][index].term
+        for s in spec.servers
+        if spec.up[s]
+        for index in reversed(_open_indexes(spec, s)[:-1])
+    )
+
+
+@named("EntriesOfSeenTerms")
+@for_nodes(only=True, stricter=True)
+@step_property
+def entries_of_seen_terms(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
+    """A server takes no entry or snapshot of a term above its currentTerm (5.1).
+
+    A restart is exempt, since a crash may come between the writes of the two.
+    """
+    return all(
+        _last_entry(after, s)[0] <= max(after.current_term[s], 1)  # for a first configuration
+        for s in spec.servers
+        if spec.up[s] and after.up[s] and len(after.log[s]) > len(spec.log[s])
+    )
+
+
+@named("MatchIsStored")
+@for_nodes(only=True, stricter=True)
+@invariant
+def match_is_stored(spec: Raft) -> bool:
+    """A follower has its leader's entries up to matchIndex, also after a crash (Figure 2).
+
+    Only the leader of a later term can take them away.
+    """
+
+    def is_stored(leader: Node, server: Node) -> bool:
+        index = spec.match_index[leader][server]
+        shared = min(index, len(spec.log[leader]))  # A leader may send before it has written.
+        return len(spec.log[server]) >= index and (
+            shared <= 0 or _has_entry(spec, server, shared, spec.log[leader][shared - 1].term)
+        )
+
+    return all(
+        is_stored(leader, s) or s not in spec.peers(leader)
+        for leader in spec.servers
+        if spec.leads(leader)
+        for s in spec.servers
+        if s != leader and spec.current_term[s] <= spec.current_term[leader]
+    )
+
+
+@named("KeepsLeadersEntries")
+@for_nodes(only=True, stricter=True)
+@step_property
+def keeps_leaders_entries(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
+    """A follower deletes no entry that its leader has, for a snapshot or otherwise (5.3, 7)."""
+    return all(
+        _has_entry(after, s, index, spec.log[s][index - 1].term)
+        or not _has_entry(spec, leader, index, spec.log[s][index - 1].term)
+        for s in spec.servers
+        if spec.up[s] and after.up[s]
+        for leader in spec.servers
+        if spec.leads(leader)
+        and spec.current_term[leader] == spec.current_term[s] == after.current_term[s]
+        for index in _open_indexes(spec, s)
+    )
+
+
+@named("VotesForUpToDate")
+@for_nodes(only=True, stricter=True)
+@step_property
+def votes_for_up_to_date(spec: Raft, after: Raft) -> bool:
+    """A server votes only for a candidate whose log is at least as up-to-date as its own (5.4.1).
+
+    The candidate's log is that of its request only while the term has no leader.
+    """
+
+    def is_deserved(voter: Node, candidate: Node | None) -> bool:
+        term = after.current_term[voter]
+        return (
+            candidate is None
+            or (spec.current_term[voter], spec.voted_for[voter]) == (term, candidate)
+            or after.role[candidate] is not Role.CANDIDATE
+            or after.current_term[candidate] != term
+            or bool(after.elected[term])
+            or _last_entry(after, candidate) >= _last_entry(spec, voter)
+            or _last_entry(after, candidate) >= _last_entry(after, voter)
+        )
+
+    return all(is_deserved(s, after.voted_for[s]) for s in spec.servers if spec.up[s])
+
+
+@named("ElectedByQuorum")
+@for_nodes(only=True, stricter=True)
+@step_property
+def elected_by_quorum(spec: Raft, after: Raft) -> bool:
+    """A server becomes leader only with the votes of a quorum in its term (5.2).
+
+    A server in a later term no longer shows its vote, so it counts as one.
+    """
+
+    def voters(leader: Node) -> Set[Node]:
+        term = after.current_term[leader]
+        return Set(
+            s
+            for s in spec.servers
+            if s == leader
+            or cast(_CommitHistory, after).is_learner[s]  # It must not count against the leader.
+            or after.current_term[s] > term
+            or (after.current_term[s] == term and after.voted_for[s] == leader)
+        )
+
+    return all(
+        after.has_quorum(s, voters(s)) or spec.has_quorum(s, voters(s))
+        for s in spec.servers
+        if after.leads(s) and not (spec.leads(s) and spec.current_term[s] == after.current_term[s])
     )
 
 

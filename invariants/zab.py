@@ -7,6 +7,8 @@ progress and witnesses follow.
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 from quorate.language import (
     Node,
     Seq,
@@ -17,6 +19,7 @@ from quorate.language import (
     is_quorum,
     named,
     recovers,
+    step_property,
     step_witness,
     witness,
 )
@@ -289,6 +292,28 @@ def _note_primary(spec: Zab, server: Node) -> None:
     for transaction in _of(spec.memory[server], primary):
         if transaction not in sent:
             spec.broadcasts.append(transaction)
+
+
+@named("EpochsMonotonic")
+@for_nodes(only=True, stricter=True)
+@step_property
+def epochs_monotonic(spec: Zab, after: Zab) -> bool:
+    """A server's current and accepted epochs never fall, even across crashes."""
+    return all(after.current_epoch[s] >= spec.current_epoch[s] for s in spec.servers) and all(
+        after.accepted_epoch[s] >= spec.accepted_epoch[s] for s in spec.servers
+    )
+
+
+@named("ZxidsIncrease")
+@for_nodes(only=True, stricter=True)
+@invariant
+def zxids_increase(spec: Zab) -> bool:
+    """The zxids in a saved history increase."""
+    return all(
+        earlier.zxid < later.zxid
+        for history in spec.history.values()
+        for earlier, later in pairwise(history)
+    )
 
 
 @recovers

@@ -196,6 +196,7 @@ def nodes_json(test: NodeSummary) -> Json:
         "lacking": {name: list(needed) for name, needed in result.coverage.lacking.items()},
         "reached": list(result.coverage.reached),
         "unreached": list(result.coverage.unreached),
+        "scenarios": dict(result.scenarios),
         "steered": [asdict(trace) for trace in result.steered],
         "runs": result.runs,
         "events": result.events,

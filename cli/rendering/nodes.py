@@ -77,6 +77,8 @@ def _figures(test: NodeSummary) -> Iterator[str | Text]:
     yield ", ".join([*counts, f"{test.seconds:.1f} s"])
     if result.coverage.reached:
         yield f"witnesses reached: {', '.join(result.coverage.reached)}"
+    if reached := [f"{name} ({runs})" for name, runs in result.scenarios.items() if runs]:
+        yield f"scenarios reached: {', '.join(reached)}"
     for trace in result.steered:
         if trace.is_reproduced:
             yield f"  {trace.name}: reproduced"

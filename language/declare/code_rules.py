@@ -44,7 +44,15 @@ class ForNodesMark:
     """The kind of a claim that is for free nodes only, and so has lost its own mark."""
 
 
-RuleMark = DerivesMark | RecoversMark | ForNodesMark
+@dataclass(frozen=True)
+class ScenarioMark:
+    """The arguments of `scenario`."""
+
+    reads: bool
+    compacts: str
+
+
+RuleMark = DerivesMark | RecoversMark | ForNodesMark | ScenarioMark
 
 
 def derives(
@@ -101,6 +109,15 @@ def for_nodes(
     return decorate
 
 
+def scenario(*, reads: bool = False, compacts: str = "") -> Callable[[F], F]:
+    """A function `(spec, run)` that leads free nodes into a situation, through a `SteeredRun`.
+
+    `spec` always shows the present state. The scenario applies only to nodes that answer `reads`,
+    if that is set. `compacts` names a sequence that the nodes have to compact.
+    """
+    return lambda function: _marked(function, ScenarioMark(reads, compacts))
+
+
 def rule_mark(function: object) -> RuleMark | None:
     """The mark that one of these decorators has left on a function."""
     return vars(function).get("__quorate_rule__") if type(function) is FunctionType else None
@@ -108,7 +125,9 @@ def rule_mark(function: object) -> RuleMark | None:
 
 def _marked(function: F, mark: RuleMark) -> F:
     if not isinstance(function, FunctionType) or rule_mark(function):
-        raise UsageError("a `def` takes one of @derives(...), @recovers and @for_nodes(...)")
+        raise UsageError(
+            "a `def` takes one of @derives(...), @recovers, @for_nodes(...) and @scenario(...)"
+        )
     if mark_of(function) and not isinstance(mark, ForNodesMark):
         raise UsageError(f"{function.__name__} is a step or a claim: write the rule separately")
     vars(function)["__quorate_rule__"] = mark

@@ -516,6 +516,15 @@ class OmissionKind(BaseKind):
     SKIPPED_CLAIM = _LIMIT, "claims under `skip`: {}", "take them out of that option"
     OPTIONAL_CLAIM = _LIMIT, "further claims: {}", "report these variables in full"
     VACUOUS_CLAIM = _LIMIT, "claims that no report could break: {}", "check the spec's parameters"
+    UNREACHED_SCENARIO = _LIMIT, "scenarios never reached: {}", "raise --runs"
+    NO_COMPACTION = (
+        _LIMIT,
+        (
+            "snapshots, since no node has compacted its `{}` (if the code takes them, lower its "
+            "threshold to about 3 entries in the glue, and report what is left as `Compacted`)"
+        ),
+        "lower the code's threshold for snapshots",
+    )
     DESIGN_CLAIM = _LIMIT, "claims that no finite run decides: {}", "check them on the spec"
     UNCHECKED_ANSWERS = _LIMIT, "the clients' answers", "set the nodes' option `answers`"
     SPARED_HOST = _LIMIT, "crashes of {}", "set the nodes' option `restarts`"

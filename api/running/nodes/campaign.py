@@ -150,6 +150,8 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
         failures=[replace(x, found_in_run=total.runs + x.found_in_run) for x in more.failures],
         coverage=replace(total.coverage, reached=reached, unreached=unreached, ambiguous=ambiguous),
         steered=total.steered + more.steered,
+        scenarios={name: runs + more.scenarios[name] for name, runs in total.scenarios.items()},
+        never_compacted=tuple(x for x in total.never_compacted if x in more.never_compacted),
         runs=total.runs + more.runs,
         events=total.events + more.events,
         distinct_states=total.distinct_states + more.distinct_states,

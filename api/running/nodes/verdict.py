@@ -195,6 +195,14 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.OUT_OF_SCOPE.of(f"further runs, after an error ({result.error})")
     if long := ", ".join(failure.name for failure in result.failures if not failure.is_shrunk):
         yield OmissionKind.OUT_OF_SCOPE.of(f"shorter runs for {long}, as shrinking hit its limit")
+    if not result.failures:
+        yield from OmissionKind.NO_COMPACTION.each(result.never_compacted)
+        unreached = (name for name, runs in result.scenarios.items() if not runs)
+        yield from OmissionKind.UNREACHED_SCENARIO.each(
+            name
+            for name in unreached
+            if tester.monitor.scenarios[name].compacts not in result.never_compacted
+        )
     yield from OmissionKind.UNMADE_REQUEST.each(result.never_requested)
     yield from OmissionKind.SPARED_HOST.each(result.never_crashed)
     yield from OmissionKind.ASSUMED_GUARANTEE.each(options.needs)

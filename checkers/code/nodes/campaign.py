@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from itertools import cycle
 
 from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.support.limits import NO_DEADLINE, Deadline
@@ -19,6 +20,7 @@ __all__ = ["RUNS", "NodeTester", "repeat_schedule", "replay_trace", "run_campaig
 RUNS = 400
 """The default number of runs in a campaign."""
 _ATTEMPTS = 30  # at one trace
+_SCENARIO_EVERY = 4  # runs
 _REPETITIONS = 10  # of a saved failure, on code with its own randomness
 _SEARCH_SHARE = 0.65  # of the time, once there is a failure to shrink
 
@@ -34,18 +36,23 @@ def run_campaign(
     shrinks: bool = True,
     on_progress: Callable[[NodeResult], object] | None = None,
 ) -> NodeResult:
-    """Take turns between random runs and runs along the `guides`. Raises UsageError.
+    """Take turns between random runs, runs along the `guides`, and scenarios. Raises UsageError.
 
     A claim that is broken is not evaluated again, so that a frequent failure hides no other.
+    The failures of claims that are stricter than safety are listed last.
     """
     search = NodeSearch(tester, seed, deadline)
     result = search.result
     steered = [Guide(name, trace, tester) for name, trace in guides.items()]
     searching = Deadline(deadline.remaining * _SEARCH_SHARE)
+    search.plan_scenarios()
+    turns = cycle((False, True))
     with search.limited():
-        for number in range(RUNS if runs is None else runs):
+        for number in range(1, 1 + (RUNS if runs is None else runs)):
             guide = min(steered, key=lambda guide: guide.best.attempts, default=None)
-            if number % 2 and guide is not None and guide.best.attempts < _ATTEMPTS:
+            if number % _SCENARIO_EVERY == 0 and (scenario := search.next_scenario()):
+                search.scenario_run(scenario)
+            elif next(turns) and guide is not None and guide.best.attempts < _ATTEMPTS:
                 search.steered_run(guide)
             else:
                 search.random_run()
@@ -55,6 +62,8 @@ def run_campaign(
                 result.is_late = searching.is_over
                 break
     result.steered = [guide.best for guide in steered]
+    stricter = tester.monitor.coverage().stricter
+    result.failures.sort(key=lambda failure: failure.name in stricter)
     return search.finished(shrinks=shrinks)
 
 

@@ -67,6 +67,11 @@ class Workload:
         host = preferred if preferred in hosts else random.choice(hosts)
         return self.step(run, host, action, values)
 
+    def any_step(self, run: NodeRun, random: Random, host: str, action: str) -> NodeStep:
+        """A certain request, with random arguments."""
+        values = {name: random.choice(domain) for name, domain in self._domains[action].items()}
+        return self.step(run, host, action, values)
+
     def step(self, run: NodeRun, host: str, action: str, values: Mapping[str, Value]) -> NodeStep:
         """A certain request. A member of a `fresh` set is replaced by a new one."""
         number = run.next_request

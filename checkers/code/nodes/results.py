@@ -91,11 +91,15 @@ class SteeredTrace:
 
 @dataclass
 class NodeResult:
-    """The result of some runs. It has the first failure of each name, in the order of discovery."""
+    """The result of some runs. It has the first failure of each name."""
 
     failures: list[NodeFailure] = field(default_factory=list)
     coverage: ClaimCoverage = field(default_factory=ClaimCoverage)
     steered: list[SteeredTrace] = field(default_factory=list)
+    scenarios: dict[str, int] = field(default_factory=dict)
+    """The scenarios that apply, each with the number of runs that were led to its end."""
+    never_compacted: tuple[str, ...] = ()
+    """The sequences that a scenario needs compacted, and that no node has reported so."""
     runs: int = 0
     events: int = 0
     distinct_states: int = 0

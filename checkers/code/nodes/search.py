@@ -18,9 +18,11 @@ from quorate.support.limits import Deadline, Limit
 from quorate.support.memory import collecting_seldom
 from quorate.traces.trace import Trace
 
+from .claims.compaction import dropped_in
 from .novelty import RareStates, abstract_state
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
+from .scenarios import ScenarioRun
 from .steering import Attempt, Progress, Steering
 from .tester import NodeTester
 from .waypoints import waypoints_of
@@ -78,7 +80,25 @@ class NodeSearch:
         self._deadline = deadline
         self._clock = Deadline()
         self._rare = RareStates()
+        self._scenario_runs: Counter[str] = Counter()
         tester.monitor.muted.clear()
+
+    def plan_scenarios(self) -> None:
+        """Note in the result the scenarios that apply, and the sequences that they compact."""
+        has_reads = self._tester.options.has_reads
+        scenarios = self._tester.monitor.scenarios
+        names = [name for name in scenarios if has_reads or not scenarios[name].reads]
+        self.result.scenarios = dict.fromkeys(names, 0)
+        sequences = {scenarios[name].compacts for name in names}
+        self.result.never_compacted = tuple(sorted(filter(None, sequences)))
+
+    def next_scenario(self) -> str | None:
+        """The least tried scenario. While no node compacts, one that needs it gets a single run."""
+        scenarios = self._tester.monitor.scenarios
+        runs = self._scenario_runs
+        futile = {scenarios[name].compacts for name in runs} & {*self.result.never_compacted}
+        useful = (name for name in self.result.scenarios if scenarios[name].compacts not in futile)
+        return min(useful, key=runs.__getitem__, default=None)
 
     @contextmanager
     def limited(self) -> Iterator[None]:
@@ -129,6 +149,18 @@ class NodeSearch:
         guide.note(attempt, progress, is_reproduced=is_reproduced)
         self._compare_if_early(run)
 
+    def scenario_run(self, name: str) -> None:
+        """A run through a scenario, which random steps may follow."""
+        tester = self._tester
+        self._scenario_runs[name] += 1
+        with self._running(self._random.randrange(_SEEDS)) as run:
+            steered = ScenarioRun(tester, run, self._random, self._deadline.check)
+            self.result.scenarios[name] += steered.follow(tester.monitor.scenarios[name])
+            self._disturb(run, self._random.choice(_TAILS[:2]))
+            failure = self._conclude(run, settles=True)
+        self.add(failure and replace(failure, steered_by=name))
+        self._compare_if_early(run)
+
     @contextmanager
     def _running(self, seed: int) -> Iterator[NodeRun]:
         monitor = self._tester.monitor
@@ -150,6 +182,11 @@ class NodeSearch:
                 result.events += len(run.history)
                 for kind, number in Counter(x.event.kind for x in run.history).items():
                     result.happened[_WORDS[kind]] += number
+        result.never_compacted = tuple(
+            name
+            for name in result.never_compacted
+            if not any(dropped_in(status.state.get(name)) for status in run.nodes.values())
+        )
         self._rare.add(seed, run.steps, reached)
         result.distinct_states = len(self._rare.visits)
 

@@ -18,7 +18,7 @@ from ...base.kinds import Durability, PropertyKind
 from ...cpython.declared_types import ANYTHING, DeclaredType
 from ...cpython.machine import SpecMachine
 from ...cpython.rules import only_asserts
-from ...declare.code_rules import DerivesMark, ForNodesMark, RecoversMark, rule_mark
+from ...declare.code_rules import DerivesMark, ForNodesMark, RecoversMark, ScenarioMark, rule_mark
 from ...declare.declarations import given_name, mark_of
 from ...declare.members import DeclarationError, DeclarationErrors
 from ...instance import Instance
@@ -39,6 +39,7 @@ from .protocol import (
     ReportedSemantics,
     ReportedVariable,
     ReportStyle,
+    Scenario,
     Values,
     WrongReport,
 )
@@ -67,6 +68,16 @@ class _StateView:
         self._view_private = private
 
     __setattr__ = object.__setattr__
+
+
+class _PresentView:
+    """The object that a scenario takes for the spec. Each read sees the state of that moment."""
+
+    def __init__(self, view: Callable[[], _StateView]) -> None:
+        self.__view = view
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.__view(), name)
 
 
 class _LazyAttribute:
@@ -109,6 +120,7 @@ class ReportedClass:
         self.design_claims = list(machine.rules.refinements)
         self.rules: dict[str, DerivationRule] = {}
         self.goals: dict[str, str] = {}
+        self.scenarios: dict[str, Scenario] = {}
         with machine.entered():
             self._starts = [x for x in machine.initial_states() if not isinstance(x, Trap)]
         if not self._starts:
@@ -177,6 +189,8 @@ class ReportedClass:
                     _require_states(function, (2,))
                     self.goals[name] = _first_line(function)
                     self._tests[name] = _test_of(function, None)
+                case ScenarioMark() as mark:
+                    self._add_scenario(name, function, mark)
                 case ForNodesMark(replaces=replaced) if replaced:
                     self._add_replacement(replaced, function, claims)
                 case _ if not isinstance(_kind_of(function), PropertyKind):
@@ -186,6 +200,21 @@ class ReportedClass:
                         claims.setdefault(name, function)
         for name, function in claims.items():
             self._add_claim(name, function)
+
+    def _add_scenario(self, name: str, function: Function, mark: ScenarioMark) -> None:
+        if len(signature_of(function).parameters) != 2:
+            raise UsageError(f"the scenario {function.__name__} has to take (spec, run)")
+        if mark.compacts and mark.compacts not in self.variables:
+            raise unknown(f"variable in the scenario {name}", mark.compacts, self.variables)
+
+        def lead(present: Callable[[], Values], run: object) -> Gap | None:
+            try:
+                function(_PresentView(lambda: self._view(present(), set(), False)), run)
+            except (NotReported, RangeTooWide, CannotJudge) as error:
+                return _gap_of(error, "it")
+            return None
+
+        self.scenarios[name] = Scenario(lead, mark.reads, mark.compacts)
 
     def _add_replacement(self, name: str, function: Function, claims: Collection[str]) -> None:
         """A claim beside the function is known even if the manifest leaves it out."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
@@ -66,6 +66,14 @@ class DerivationRule(NamedTuple):
     takes_before: bool
 
 
+class Scenario(NamedTuple):
+    """A way into a situation. `lead` takes a function that gives the present state, and a run."""
+
+    lead: Callable[[Callable[[], Values], Any], Gap | None]
+    reads: bool
+    compacts: str
+
+
 class Gap(NamedTuple):
     """The reason why something has no value: variables that are `lacking`, or an `error`."""
 
@@ -111,6 +119,10 @@ class ReportedSemantics(Protocol):
     @property
     def goals(self) -> Mapping[str, str]:
         """The rules of progress, each with a sentence on what it demands."""
+
+    @property
+    def scenarios(self) -> Mapping[str, Scenario]:
+        """The scenarios for free nodes."""
 
     def begin(self) -> None:
         """Start a run, with the ranges of the instance."""

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
+from quorate.harness.nodes.reports import Compacted, NotDurable
 from quorate.language.values.core import Value
 from quorate.language.values.reported import UNKNOWN, Unknown
 from quorate.language.values.tuples import assembled, field_names, has_fields
@@ -44,6 +46,16 @@ class SequenceArchive:
         columns = zip(*sources, strict=True)
         agreed = [row[0] if row.count(row[0]) == len(row) else UNKNOWN for row in columns]
         return (*agreed[:-1], last if agreed[-1] is UNKNOWN else agreed[-1])
+
+
+def dropped_in(report: Any) -> int:
+    """The number of elements that a valid report of a sequence leaves out."""
+    match report:
+        case NotDurable(value=value) | {"#not_durable": {"value": value}}:
+            return dropped_in(value)
+        case Compacted(dropped=int(dropped)) | {"#compacted": {"dropped": int(dropped)}}:
+            return dropped
+    return 0
 
 
 def _may_be(value: Value, other: Value) -> bool:

@@ -44,13 +44,19 @@ class ClaimMonitor:
             hidden=(type(IGNORE), AnyOf),
         )
         self._semantics = semantics = reported_semantics(instance, style)
-        known = [*semantics.claims, *semantics.goals, *semantics.design_claims]
+        known = [
+            *semantics.claims,
+            *semantics.goals,
+            *semantics.design_claims,
+            *semantics.scenarios,
+        ]
         for name in options.skip:
             if name not in known:
                 raise unknown("claim in the nodes' option `skip`", name, known)
         self._layout = layout
         self._skipped = options.skip
         self._goals = [name for name in semantics.goals if name not in options.skip]
+        self.scenarios = {n: x for n, x in semantics.scenarios.items() if n not in options.skip}
         self._tracker = ClaimTracker(semantics, options.skip)
         self._history = self._tracker.history
         self._cluster = ClusterShares(semantics, layout.hosts, self._history.derivable)

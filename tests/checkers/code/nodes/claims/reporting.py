@@ -12,6 +12,14 @@ from quorate.harness.simulation.steps import CrashPoint
 from quorate.language.observable import observable
 
 FOLLOWER = {"current_term": 1, "role": "follower", "voted_for": None, "log": [], "commit_index": 0}
+EARLY = (
+    "LogTermsMonotonic",
+    "EntriesOfSeenTerms",
+    "MatchIsStored",
+    "KeepsLeadersEntries",
+    "VotesForUpToDate",
+    "ElectedByQuorum",
+)
 
 
 class Reporter(ClaimMonitor):
@@ -54,6 +62,8 @@ def instance_of(name, **parameters):
     return under_python(registry.find(name), parameters, ())
 
 
-def raft(first=FOLLOWER, name="raft", **options):
-    """Three servers that have started."""
+def raft(first=FOLLOWER, name="raft", *, early=False, **options):
+    """Three servers that have started. Reports that leave out steps break the `early` claims."""
+    if not early:
+        options["skip"] = [*options.get("skip", ()), *EARLY]
     return Reporter(instance_of(name, servers=3, values=1), **options).all_report(**first)

@@ -1,0 +1,324 @@
+"""Scenarios that lead the servers of a Raft into situations which random faults seldom reach.
+
+A scenario demands nothing: the claims and the history checker judge its runs. Most of them end
+with a read, since only an answer shows the content of a state machine.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any, Protocol
+
+from quorate.language import Map, Node, Nodes, Seq, Set, SteeredRun, named, scenario
+
+__all__ = [
+    "conflicting_snapshot",
+    "deposed_leader_is_read",
+    "lagging_candidate",
+    "late_messages",
+    "new_leader_is_read",
+    "overwritten_requests",
+    "restart_of_all",
+    "snapshot_of_known_entries",
+    "snapshot_receiver_leads",
+]
+
+_MOST_WRITES = 16  # to wait for a snapshot
+
+
+class Servers(Protocol):
+    """A spec in which leaders take requests, and replicate a log."""
+
+    servers: Nodes
+    current_term: Map[Node, int]
+    log: Map[Node, Seq[Any]]
+    commit_index: Map[Node, int]
+
+    def leads(self, server: Node) -> bool:
+        """The server considers itself the leader of its term."""
+
+    def peers(self, server: Node) -> Set[Node]:
+        """The servers that this one replicates to."""
+
+    def client_request(self, server: Node, value: Any) -> None:
+        """A leader appends a command."""
+
+
+# Reads
+
+
+@named("deposed-leader-is-read")
+@scenario(reads=True)
+def deposed_leader_is_read(spec: Servers, run: SteeredRun) -> None:
+    """A deposed leader gets a read, and then acknowledgements that were sent before it."""
+    old = _begin(spec, run)
+    others = spec.servers - {old}
+    run.hold(others, {old})
+    if run.random.random() < 0.5:
+        run.read(old)
+    run.wait({old}, timeouts=run.random.uniform(0.3, 0.7))  # Its heartbeats are acknowledged.
+    run.hold({old}, others)
+    new = _elect_one(spec, run, others)
+    _write(spec, run, new)
+    run.read(old)
+    if run.random.random() < 0.5:
+        run.release({old}, others)
+    run.release(others, {old})
+    run.wait()
+    if run.random.random() < 0.5:  # The read may still wait when the server leads again.
+        _rejoin(spec, run, old, new)
+        _read_as_leader(spec, run, old)
+
+
+@named("new-leader-is-read")
+@scenario(reads=True)
+def new_leader_is_read(spec: Servers, run: SteeredRun) -> None:
+    """A leader gets a read before it knows that its predecessor's last write is committed."""
+    old = _begin(spec, run)
+    others = spec.servers - {old}
+    if run.random.random() < 0.7:  # It will answer the new leader, but reject its entries.
+        _isolate(spec, run, _follower(spec, run, old))
+    _write(spec, run, old)
+    _isolate(spec, run, old)
+    run.lose(others, others)
+    new = _elect_one(spec, run, others)
+    if run.random.random() < 0.5:
+        run.lose({new}, others)
+    run.read(new)
+    run.wait({new}, timeouts=1)
+
+
+# Snapshots
+
+
+@named("conflicting-snapshot")
+@scenario(compacts="log")
+def conflicting_snapshot(spec: Servers, run: SteeredRun) -> None:
+    """A follower gets a snapshot that conflicts with its log, which goes on behind it."""
+    old = _begin(spec, run)
+    shared = len(spec.log[old])
+    _isolate(spec, run, old)
+    new = _elect_one(spec, run, spec.servers - {old})
+    _write_until_compacted(spec, run, new, beyond=shared + 1)
+    snapshot = run.dropped("log", new)
+    for _ in range(snapshot - shared + run.random.randint(1, 3)):
+        run.request(old, "client_request")
+    run.wait()
+    _rejoin(spec, run, old, new)
+    run.reach(lambda: run.dropped("log", old) >= snapshot, {new})
+    _read_as_leader(spec, run, old)
+
+
+@named("snapshot-receiver-leads")
+@scenario(compacts="log")
+def snapshot_receiver_leads(spec: Servers, run: SteeredRun) -> None:
+    """A follower catches up by a snapshot, and is then elected and read."""
+    leader = _begin(spec, run)
+    follower = _follower(spec, run, leader)
+    _isolate(spec, run, follower)
+    _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]) + 1)
+    _rejoin(spec, run, follower, leader)
+    run.reach(lambda: run.dropped("log", follower), {leader})
+    _read_as_leader(spec, run, follower)
+
+
+@named("snapshot-of-known-entries")
+@scenario(compacts="log")
+def snapshot_of_known_entries(spec: Servers, run: SteeredRun) -> None:
+    """A follower gets a snapshot of entries that it has, since its leader hears nothing from it."""
+    leader = _begin(spec, run)
+    follower = _follower(spec, run, leader)
+    others = spec.servers - {leader, follower}
+    known = len(spec.log[leader])
+    run.hold(spec.servers, {leader})
+    for _ in range(run.random.randint(3, 6)):
+        run.request(leader, "client_request")
+    run.wait()
+    run.hold({leader}, spec.servers)
+    for _ in range(run.random.randint(1, 2)):  # These stay uncommitted, behind the snapshot.
+        run.request(leader, "client_request")
+    run.release({leader}, {follower})
+    run.wait()
+    run.hold({leader}, {follower})
+    run.release(others, {leader})
+    run.wait({leader}, timeouts=0.5)
+    if run.dropped("log", leader) <= known:
+        run.release({leader}, others)
+        _write_until_compacted(spec, run, leader, beyond=known)
+    run.lose({leader}, {follower})
+    run.reach(lambda: run.dropped("log", follower) > known, {leader})
+    run.release(spec.servers, spec.servers)
+    run.wait({leader}, timeouts=1)
+
+
+# Replication and elections
+
+
+@named("late-messages")
+@scenario()
+def late_messages(spec: Servers, run: SteeredRun) -> None:
+    """Entries, snapshots and answers arrive after a follower has gone far beyond them."""
+    leader = _begin(spec, run)
+    follower = _follower(spec, run, leader)
+    senders, receivers = run.random.sample([{leader}, {follower}], 2)
+    run.hold(senders, receivers)
+    _write(spec, run, leader, times=run.random.randint(1, 5))
+    run.wait({leader}, timeouts=0.5)
+    run.delay(senders, receivers)
+    run.wait({leader}, timeouts=0.5)
+    _write(spec, run, leader, times=run.random.randint(1, 4))
+    run.wait({leader}, timeouts=run.random.choice((0, 0.5)))
+    if run.random.random() < 0.3:  # The messages are then of an earlier term.
+        _elect(spec, run, follower)
+        _write(spec, run, follower)
+        _elect(spec, run, leader)
+    run.release(senders, receivers)
+    run.wait()
+    _read_as_leader(spec, run, follower)
+
+
+@named("overwritten-requests")
+@scenario()
+def overwritten_requests(spec: Servers, run: SteeredRun) -> None:
+    """Clients wait at a deposed leader, while other entries take the places of theirs."""
+    old = _begin(spec, run)
+    _isolate(spec, run, old)
+    new = _elect_one(spec, run, spec.servers - {old})
+    _write(spec, run, new)
+    for _ in range(run.random.randint(1, 4)):
+        run.request(old, "client_request")
+    _rejoin(spec, run, old, new)
+    _read_as_leader(spec, run, old)
+
+
+@named("lagging-candidate")
+@scenario()
+def lagging_candidate(spec: Servers, run: SteeredRun) -> None:
+    """A server that lacks committed entries asks for votes. The voters may have compacted all."""
+    leader = _begin(spec, run)
+    follower = _follower(spec, run, leader)
+    _isolate(spec, run, follower)
+    for _ in range(run.random.randint(1, 5)):
+        _write(spec, run, leader)
+        run.wait({leader}, timeouts=0.5)
+        if run.dropped("log", leader) == len(spec.log[leader]):
+            break
+    for server in spec.servers - {follower}:  # A restart ends its trust in the leader.
+        if run.random.random() < 0.5:
+            run.restart(server)
+    run.lose(spec.servers, spec.servers)
+    run.wait({follower}, timeouts=4)
+
+
+@named("restart-of-all")
+@scenario()
+def restart_of_all(spec: Servers, run: SteeredRun) -> None:
+    """All servers restart after a write, and the next leader is read."""
+    leader = _begin(spec, run)
+    _write(spec, run, leader, times=run.random.randint(1, 4))
+    run.wait({leader}, timeouts=run.random.choice((0, 0.5)))
+    for server in spec.servers:
+        run.restart(server)
+    run.lose(spec.servers, spec.servers)
+    _read(spec, run, _elect_one(spec, run, spec.servers))
+
+
+# Their parts
+
+
+def _begin(spec: Servers, run: SteeredRun) -> Node:
+    """Elect a leader whose followers know of a committed write."""
+    leader = _elect_one(spec, run, spec.servers)
+    _write(spec, run, leader, times=run.random.randint(1, 3))
+    run.wait({leader}, timeouts=0.5)
+    return leader
+
+
+def _follower(spec: Servers, run: SteeredRun, leader: Node) -> Node:
+    run.reach(lambda: spec.peers(leader), ())
+    return run.random.choice(list(spec.peers(leader)))
+
+
+def _isolate(spec: Servers, run: SteeredRun, server: Node) -> None:
+    others = spec.servers - {server}
+    run.hold({server}, others)
+    run.hold(others, {server})
+
+
+def _rejoin(spec: Servers, run: SteeredRun, server: Node, leader: Node) -> None:
+    """End an isolation, whose messages are lost, and let the server hear from the leader."""
+    others = spec.servers - {server}
+    run.lose({server}, others)
+    run.lose(others, {server})
+    run.wait({leader}, timeouts=4, until=lambda: _has_caught_up(spec, run, server, leader))
+
+
+def _has_caught_up(spec: Servers, run: SteeredRun, server: Node, leader: Node) -> bool:
+    known = max(spec.commit_index[server], run.dropped("log", server))
+    return known >= spec.commit_index[leader]
+
+
+def _elect_one(spec: Servers, run: SteeredRun, group: Collection[Node]) -> Node:
+    """Wait for a leader of the latest term."""
+
+    def leaders() -> list[Node]:
+        term = max(spec.current_term.values())
+        return [s for s in group if spec.leads(s) and spec.current_term[s] == term]
+
+    run.reach(leaders, group)
+    return leaders()[0]
+
+
+def _elect(spec: Servers, run: SteeredRun, server: Node) -> None:
+    """Let one server time out. With PreVote, the others first have to miss their leader."""
+    if run.wait({server}, timeouts=3, until=lambda: spec.leads(server)):
+        return
+    run.hold(spec.servers, spec.servers)
+    run.wait(spec.servers, timeouts=3)
+    run.lose(spec.servers, spec.servers)
+    run.reach(lambda: spec.leads(server), {server})
+
+
+def _write(spec: Servers, run: SteeredRun, leader: Node, times: int = 1) -> None:
+    """Have a leader commit requests. The followers may not know of the last commit yet."""
+    for _ in range(times):
+        _commit_one(spec, run, leader)
+
+
+def _commit_one(spec: Servers, run: SteeredRun, leader: Node) -> None:
+    def is_committed() -> bool:
+        return length < len(spec.log[leader]) <= spec.commit_index[leader]
+
+    run.wait()
+    length = len(spec.log[leader])
+    run.request(leader, "client_request")
+    if not run.wait({leader}, timeouts=1, until=is_committed):
+        run.request(leader, "client_request")  # A new leader may refuse the first.
+        run.reach(is_committed, {leader})
+
+
+def _write_until_compacted(spec: Servers, run: SteeredRun, leader: Node, beyond: int) -> None:
+    def has_compacted() -> bool:
+        return run.dropped("log", leader) > beyond
+
+    for _ in range(_MOST_WRITES):
+        _write(spec, run, leader)
+        if run.wait({leader}, timeouts=0.3, until=has_compacted):
+            break
+    run.reach(has_compacted, {leader})
+
+
+def _read_as_leader(spec: Servers, run: SteeredRun, server: Node) -> None:
+    """Show the state machine of a server, or the one that it builds from its disk."""
+    run.read(server)
+    if run.random.random() < 0.5:
+        run.restart(server)
+    _elect(spec, run, server)
+    _read(spec, run, server)
+
+
+def _read(spec: Servers, run: SteeredRun, leader: Node) -> None:
+    run.wait({leader}, timeouts=0.5)
+    for server in spec.servers:
+        run.read(server)
+    run.wait({leader}, timeouts=0.5)
