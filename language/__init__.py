@@ -7,7 +7,7 @@ from quorate.support.errors import UsageError
 
 from .base.diagnostics import SpecErrors
 from .collections.collections import Bag
-from .declare.code_rules import derives, for_nodes, recovers, scenario
+from .declare.code_rules import derives, for_nodes, permits, recovers, scenario
 from .declare.declarations import (
     action,
     always_possible,
@@ -116,6 +116,7 @@ __all__ = [
     "parameter",
     "part",
     "partition",
+    "permits",
     "point",
     "process",
     "record",

@@ -35,10 +35,6 @@ _MISTAKES = """\
   In specs/server.py, delete the line with `await self.save`. `conform` finds it.
   With --watch, each runs again when you save.\
 """
-_NEXT_WITH_NODES = """\
-  quorate conform my-raft     the nodes keep Raft's claims under faults
-  quorate ci                  the same, as the workflow runs it\
-"""
 _MISTAKE_IN_NODES = """\
   In specs/{}, delete the line with `the election restriction`. `conform` finds it.\
 """
@@ -116,6 +112,11 @@ def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:
     if not plan.folder.samefile("."):
         here = "./" if str(plan.folder).startswith("-") else ""
         yield Text(f"  cd {here}{shlex.quote(str(plan.folder))}", no_wrap=True)
-    yield _NEXT if nodes is None else _NEXT_WITH_NODES
+    if nodes is None:
+        yield _NEXT
+    else:
+        yield "\n".join(
+            f"  {words}     {about}" for words, about in LANGUAGES[nodes].things_to_try()
+        )
     yield heading("Then plant a mistake:")
     yield _MISTAKES if nodes is None else _MISTAKE_IN_NODES.format(LANGUAGES[nodes].raft)

@@ -25,6 +25,19 @@ class NodeLanguage:
     toolchain: str
     tools: tuple[str, ...] = ()
     """The commands of the toolchain that must be on the PATH."""
+    commands: Mapping[str, str] = field(default_factory=dict)
+    """The purpose of each further campaign."""
+
+    def things_to_try(self) -> list[tuple[str, str]]:
+        """The commands of the project, with their purposes. The commands have one width."""
+        whole = "all of that" if self.commands else "the same"
+        commands = {
+            "quorate conform my-raft": "the nodes keep Raft's claims under faults",
+            **self.commands,
+            "quorate ci": f"{whole}, as the workflow runs it",
+        }
+        width = max(map(len, commands))
+        return [(command.ljust(width), about) for command, about in commands.items()]
 
     def sources(self) -> dict[str, str]:
         """The purpose of each file."""
@@ -42,6 +55,7 @@ class NodeLanguage:
             "raft": self.raft,
             "glue": self.glue,
             "toolchain": self.toolchain,
+            "commands": "\n".join(f"{words}  # {about}" for words, about in self.things_to_try()),
             "sources": "\n".join(rows),
             "implementation": "\n".join(keys),
         }
@@ -57,8 +71,13 @@ LANGUAGES = {
     "python-full": NodeLanguage(
         raft="raft.py",
         glue="glue.py",
+        others={"members.manifest.toml": "attaches the code to the model `raft-membership`"},
         implementation={"adapter": "glue:Server"},
         toolchain="Python 3.11",
+        commands={
+            "quorate conform my-raft-members --against single": "single servers join and leave",
+            "quorate conform my-raft-members --against joint": "members change by joint consensus",
+        },
     ),
     "go": NodeLanguage(
         raft="raft.go",

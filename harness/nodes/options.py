@@ -29,6 +29,8 @@ class NodeOptions:
     """The actions that clients ask for. By default, those that the spec marks as requests."""
     once: tuple[str, ...] = ()
     """The requests that a run has only once, such as the start of the one transaction."""
+    administrative: tuple[str, ...] = ()
+    """The requests that leave the register or counter as it is, such as changes of members."""
     fresh: tuple[str, ...] = ()
     """The node sets that only name payloads, so that each request can have a new member."""
     answers: str | None = None
@@ -86,6 +88,8 @@ OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
 def _checked(name: str, value: Any) -> Any:
     match name:
         case "hosts" | "others" | "requests" | "once" | "fresh" | "skip" | "reimport" | "survives":
+            return _names(name, value)
+        case "administrative":
             return _names(name, value)
         case "needs":
             for need in _names(name, value):

@@ -32,6 +32,13 @@ class RecoversMark:
 
 
 @dataclass(frozen=True)
+class PermitsMark:
+    """The argument of `permits`."""
+
+    action: str
+
+
+@dataclass(frozen=True)
 class ForNodesMark:
     """The arguments of `for_nodes`."""
 
@@ -42,6 +49,7 @@ class ForNodesMark:
     stricter: bool = False
     only: PropertyKind | None = None
     """The kind of a claim that is for free nodes only, and so has lost its own mark."""
+    when: Callable[..., object] | None = None
 
 
 @dataclass(frozen=True)
@@ -50,9 +58,10 @@ class ScenarioMark:
 
     reads: bool
     compacts: str
+    when: Callable[..., object] | None = None
 
 
-RuleMark = DerivesMark | RecoversMark | ForNodesMark | ScenarioMark
+RuleMark = DerivesMark | RecoversMark | PermitsMark | ForNodesMark | ScenarioMark
 
 
 def derives(
@@ -78,6 +87,16 @@ def recovers(function: F) -> F:
     return _marked(function, RecoversMark())
 
 
+def permits(action: str) -> Callable[[F], F]:
+    """A condition that clients keep: free nodes get this request only while it is true.
+
+    It takes the spec and any of the action's parameters. Leave out what the code has to check.
+    """
+    if not isinstance(action, str):
+        raise UsageError('write @permits("add_server"), with the name of a request')
+    return lambda function: _marked(function, PermitsMark(action))
+
+
 def for_nodes(
     *,
     always: bool = False,
@@ -86,6 +105,7 @@ def for_nodes(
     replaces: str = "",
     stricter: bool = False,
     only: bool = False,
+    when: Callable[..., object] | None = None,
 ) -> Callable[[F], F]:
     """Adjust a claim for free nodes, whose design may differ from the spec's.
 
@@ -93,9 +113,9 @@ def for_nodes(
     false for a while. `unless` takes the claim's arguments, and is true of a harmless violation.
     A plain function that `replaces` a claim or a method is evaluated in its place.
     A claim that is `stricter` than safety says so when it fails. With `only`, no engine for specs
-    sees the claim.
+    sees the claim. It counts only in instances for whose parameters `when(spec)` is true.
     """
-    mark = ForNodesMark(always, lags, unless, replaces, stricter)
+    mark = ForNodesMark(always, lags, unless, replaces, stricter, when=when)
 
     def decorate(function: F) -> F:
         if not only:
@@ -109,13 +129,16 @@ def for_nodes(
     return decorate
 
 
-def scenario(*, reads: bool = False, compacts: str = "") -> Callable[[F], F]:
+def scenario(
+    *, reads: bool = False, compacts: str = "", when: Callable[..., object] | None = None
+) -> Callable[[F], F]:
     """A function `(spec, run)` that leads free nodes into a situation, through a `SteeredRun`.
 
     `spec` always shows the present state. The scenario applies only to nodes that answer `reads`,
-    if that is set. `compacts` names a sequence that the nodes have to compact.
+    if that is set. `compacts` names a sequence that the nodes have to compact. `when` is as in
+    `for_nodes`.
     """
-    return lambda function: _marked(function, ScenarioMark(reads, compacts))
+    return lambda function: _marked(function, ScenarioMark(reads, compacts, when))
 
 
 def rule_mark(function: object) -> RuleMark | None:
@@ -126,7 +149,8 @@ def rule_mark(function: object) -> RuleMark | None:
 def _marked(function: F, mark: RuleMark) -> F:
     if not isinstance(function, FunctionType) or rule_mark(function):
         raise UsageError(
-            "a `def` takes one of @derives(...), @recovers, @for_nodes(...) and @scenario(...)"
+            "a `def` takes one of @derives(...), @recovers, @permits(...), @for_nodes(...) "
+            "and @scenario(...)"
         )
     if mark_of(function) and not isinstance(mark, ForNodesMark):
         raise UsageError(f"{function.__name__} is a step or a claim: write the rule separately")

@@ -41,8 +41,8 @@ class SteeredRun(Protocol):
     def lose(self, senders: Collection[Node], receivers: Collection[Node]) -> None:
         """Like `release`, but the waiting messages are lost, and their connections break."""
 
-    def request(self, node: Node, action: str) -> None:
-        """Hand a node one of the spec's requests, with any arguments."""
+    def request(self, node: Node, action: str, **arguments: object) -> None:
+        """Hand a node a request, if the spec permits it. Further arguments are random."""
 
     def read(self, node: Node) -> None:
         """Ask a node for the latest value, if the option `answers` has reads."""

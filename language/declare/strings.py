@@ -26,7 +26,7 @@ from .declarations import InitialValue
 from .members import own_code
 from .records import field_default
 
-_RULES = "derives", "recovers"
+_RULES = "derives", "permits", "recovers"
 _PROSE = frozenset({
     "print", "flaw", "between", "at_most", "named", "always_possible", "TypeVar", "NewType",
     "eventually", "always_eventually", "eventually_always", "leads_to", "weak_fairness",

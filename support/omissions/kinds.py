@@ -527,6 +527,7 @@ class OmissionKind(BaseKind):
     )
     DESIGN_CLAIM = _LIMIT, "claims that no finite run decides: {}", "check them on the spec"
     UNCHECKED_ANSWERS = _LIMIT, "the clients' answers", "set the nodes' option `answers`"
+    FORBIDDEN_REQUEST = _LIMIT, "requests that the spec never permitted: {}", "set its parameters"
     SPARED_HOST = _LIMIT, "crashes of {}", "set the nodes' option `restarts`"
     NO_POWER_LOSS = _LIMIT, "loss of unsynced writes, as crashes are kill -9", "set `power_loss`"
     ASSUMED_GUARANTEE = _LIMIT, "runs without these guarantees: {}", "change the nodes' options"

@@ -204,6 +204,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
             if tester.monitor.scenarios[name].compacts not in result.never_compacted
         )
     yield from OmissionKind.UNMADE_REQUEST.each(result.never_requested)
+    yield from OmissionKind.FORBIDDEN_REQUEST.each(result.never_permitted)
     yield from OmissionKind.SPARED_HOST.each(result.never_crashed)
     yield from OmissionKind.ASSUMED_GUARANTEE.each(options.needs)
     if options.connections:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from random import Random
 from typing import Any, NamedTuple
 
@@ -11,6 +11,7 @@ from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.run import NodeRun, reading
 from quorate.harness.nodes.schedule import NodeStep
 from quorate.language.base.kinds import Kind
+from quorate.language.collections.frozen import freeze
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import Node, Value
 from quorate.support.errors import UsageError
@@ -20,6 +21,8 @@ from .claims import as_argument
 from .layout import ClusterLayout
 
 _READ_SHARE = 0.4
+_ADMINISTRATIVE_SHARES = (0.15, 0.4, 0.8)  # of the other requests; each run has one of them
+_DRAWS = 12  # for a request that the spec permits
 
 
 class ClientEvents(NamedTuple):
@@ -33,20 +36,28 @@ class Workload:
     """Makes the spec's requests. Those that are `impossible` have a parameter without values."""
 
     def __init__(
-        self, semantics: ObservableSemantics, layout: ClusterLayout, options: NodeOptions
+        self,
+        semantics: ObservableSemantics,
+        layout: ClusterLayout,
+        options: NodeOptions,
+        permits: Callable[[str, Mapping[str, object]], bool] = lambda *_: True,
     ) -> None:
         """Raises UsageError."""
         marked = [name for name, kind in semantics.actions.items() if kind is Kind.REQUEST]
         self._layout = layout
         self._options = options
+        self._permits = permits
+        self._permitted: set[str] = set()
+        self._refused: set[str] = set()
         self._domains = {}
         for action in marked if options.requests is None else options.requests:
             if action not in semantics.actions:
                 raise unknown("action in `requests`", action, list(semantics.actions))
             self._domains[action] = dict(semantics.argument_values(action))
-        for action in options.once:
-            if action not in semantics.actions:
-                raise unknown("action in `once`", action, list(semantics.actions))
+        for option in ("once", "administrative"):
+            for action in getattr(options, option):
+                if action not in semantics.actions:
+                    raise unknown(f"action in `{option}`", action, list(semantics.actions))
         self.actions = [name for name, domains in self._domains.items() if all(domains.values())]
         self.impossible = tuple(name for name in self._domains if name not in self.actions)
         self._hosts = {action: layout.hosts_taking(action) for action in self.actions}
@@ -54,23 +65,72 @@ class Workload:
         for action in self.actions:
             self._domains[action].pop(self._places[action], None)
         self._has_reads = options.has_reads
+        self._administrative = [name for name in self.actions if name in options.administrative]
+        self._ordinary = [name for name in self.actions if name not in options.administrative]
+
+    @property
+    def forbidden(self) -> tuple[str, ...]:
+        """The requests that the spec has refused each time that one was wanted."""
+        return tuple(name for name in self.actions if name in self._refused - self._permitted)
 
     def drawn(self, run: NodeRun, random: Random, preferred: str) -> NodeStep | None:
-        """A random request, for the `preferred` host if that can take it."""
+        """A random request that the spec permits, for the `preferred` host if that can take it."""
         if not self.actions:
             return None
-        action = random.choice(self.actions)
-        hosts = self._hosts[action]
+        actions = self._kind_of_request(run, random)
+        action = random.choice(actions)
         if self._has_reads and random.random() < _READ_SHARE:
-            return reading(run, random.choice(hosts))
-        values = {name: random.choice(domain) for name, domain in self._domains[action].items()}
+            return reading(run, random.choice(self._hosts[action]))
+        for draw in range(2 * _DRAWS):
+            step = self._with_arguments(run, random, preferred, action)
+            if self.permits(step):
+                return step
+            action = random.choice(actions if draw < _DRAWS else self.actions)
+        return None
+
+    def _kind_of_request(self, run: NodeRun, random: Random) -> list[str]:
+        if not (self._administrative and self._ordinary):
+            return self.actions
+        share = _ADMINISTRATIVE_SHARES[run.setup.seed % len(_ADMINISTRATIVE_SHARES)]
+        return self._administrative if random.random() < share else self._ordinary
+
+    def _with_arguments(
+        self, run: NodeRun, random: Random, preferred: str, action: str
+    ) -> NodeStep:
+        values = self._any_values(random, action)
+        hosts = self._hosts[action]
         host = preferred if preferred in hosts else random.choice(hosts)
         return self.step(run, host, action, values)
 
-    def any_step(self, run: NodeRun, random: Random, host: str, action: str) -> NodeStep:
-        """A certain request, with random arguments."""
-        values = {name: random.choice(domain) for name, domain in self._domains[action].items()}
-        return self.step(run, host, action, values)
+    def _any_values(self, random: Random, action: str) -> dict[str, Value]:
+        return {name: random.choice(domain) for name, domain in self._domains[action].items()}
+
+    def any_step(
+        self, run: NodeRun, random: Random, host: str, action: str, given: Mapping[str, object]
+    ) -> NodeStep | None:
+        """A certain request, whose other arguments are random; None if the spec permits none."""
+        fixed = {name: freeze(value) for name, value in given.items()}
+        for name in fixed.keys() - self._domains[action].keys():
+            raise unknown(f"parameter of {action}", name, self._domains[action])
+        for _ in range(_DRAWS):
+            step = self.step(run, host, action, self._any_values(random, action) | fixed)
+            if self.permits(step):
+                return step
+        return None
+
+    def permits(self, step: NodeStep) -> bool:
+        """False for a request that the spec forbids now. Raises UsageError."""
+        request = step.request
+        if request is None or request.action not in self._places:
+            return True
+        is_permitted = self._permits(request.action, self._arguments(step.node, request))
+        (self._permitted if is_permitted else self._refused).add(request.action)
+        return is_permitted
+
+    def _arguments(self, host: str, request: Request) -> dict[str, Any]:
+        """The arguments of a request, with the one that names its host."""
+        place = self._places[request.action]
+        return {place: host, **request.arguments} if place else dict(request.arguments)
 
     def step(self, run: NodeRun, host: str, action: str, values: Mapping[str, Value]) -> NodeStep:
         """A certain request. A member of a `fresh` set is replaced by a new one."""
@@ -88,8 +148,13 @@ class Workload:
         clients = ClientEvents([], [])
         calls: dict[int, dict[str, Any]] = {}
         answered: set[int] = set()
+        left_out = self._administrative if self._has_reads else ()
         for position, (event, reaction, _) in enumerate(recorded):
-            if (request := event.request) is not None:
+            request = event.request
+            if request is not None and request.action in left_out:
+                calls[request.id] = {}
+                answered.add(request.id)
+            elif request is not None:
                 function, value = self._operation(event.node, request)
                 calls[request.id] = {"process": f"#{request.id}", "f": function, "value": value}
                 clients.events.append(calls[request.id] | {"type": "invoke"})
@@ -112,9 +177,7 @@ class Workload:
     def _operation(self, host: str, request: Request) -> tuple[str, Any]:
         """A request in the words of the model of its answers."""
         if not self._has_reads:
-            place = self._places[request.action]
-            arguments = {place: host, **request.arguments} if place else dict(request.arguments)
-            return request.action, arguments or None
+            return request.action, self._arguments(host, request) or None
         if request.action == READ:
             return READ, None
         if self._options.answers == "counter":

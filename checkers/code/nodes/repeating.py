@@ -46,12 +46,23 @@ def states_of(tester: NodeTester, history: Sequence[RecordedEvent]) -> Iterator[
 
 
 def repeated(
-    tester: NodeTester, schedule: NodeSchedule, name: str, result: NodeResult, deadline: Deadline
+    tester: NodeTester,
+    schedule: NodeSchedule,
+    name: str,
+    result: NodeResult,
+    deadline: Deadline,
+    *,
+    is_altered: bool = False,
 ) -> NodeFailure | None:
-    """Run a schedule that has broken `name`, and count it in `result`. Raises LimitReached."""
+    """Run a schedule that has broken `name`, and count it in `result`. Raises LimitReached.
+
+    One that `is_altered` loses the requests that the spec no longer permits.
+    """
     with tester.running(schedule.seed) as run:
         for step in schedule.steps:
             deadline.check()
+            if is_altered and not tester.workload.permits(step):
+                continue
             if run.violated is None and not (run.take(step) and run.steps[-1] == step):
                 result.skipped_steps += 1
         violation = tester.violation(run)
@@ -101,7 +112,9 @@ class FailureShrinker:
             raise LimitReached(limit=Limit.STEPS)
         best = self._best
         schedule = replace(best.schedule, steps=steps)
-        found = repeated(self._tester, schedule, best.name, self._spent, self._deadline)
+        found = repeated(
+            self._tester, schedule, best.name, self._spent, self._deadline, is_altered=True
+        )
         if found is None or found.name != best.name or len(found.schedule.steps) > len(steps):
             return None
         self._best = replace(best, text=found.text, schedule=found.schedule, history=found.history)

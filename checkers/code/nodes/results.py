@@ -120,6 +120,8 @@ class NodeResult:
     undecided_histories: int = 0
     never_requested: tuple[str, ...] = ()
     """The requests of the spec for which no arguments could be made."""
+    never_permitted: tuple[str, ...] = ()
+    """The requests that the spec has forbidden in all runs."""
     never_crashed: tuple[str, ...] = ()
     """The hosts that neither the spec nor the options allow to crash."""
     skipped_steps: int = 0

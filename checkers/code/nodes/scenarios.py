@@ -96,13 +96,14 @@ class ScenarioRun:
             if envelope.stream is not None and self._run.holds(envelope):
                 self._take(NodeStep(EventKind.DISCONNECT, envelope.sender, peer=envelope.to))
 
-    def request(self, node: Node, action: str) -> None:
+    def request(self, node: Node, action: str, **arguments: object) -> None:
         """See `SteeredRun`."""
         workload = self._tester.workload
         if action not in workload.actions:
             raise _GivenUpError
         host = self._tester.layout.host_of[node]
-        self._take(workload.any_step(self._run, self.random, host, action))
+        if step := workload.any_step(self._run, self.random, host, action, arguments):
+            self._take(step)
 
     def read(self, node: Node) -> None:
         """See `SteeredRun`."""

@@ -216,7 +216,8 @@ class Steering:
         is_varied = waypoint.number in self._attempt.varied
         workload = self._tester.workload
         if label.action in workload.actions:
-            yield workload.step(self._run, waypoint.host, label.action, dict(label.parameters))
+            step = workload.step(self._run, waypoint.host, label.action, dict(label.parameters))
+            yield from filter(workload.permits, [step])
         elif label.kind is Kind.REQUEST and self._run.options.has_reads:
             yield from (reading(self._run, host) for host in self._run.nodes)
         elif label.kind is Kind.DELIVER:

@@ -71,8 +71,8 @@ class NodeTester:
             semantics = observable(instance)
             self.layout = ClusterLayout(semantics, self.options)
             self.crashing = self.layout.fault_targets(Kind.CRASH)
-            self.workload = Workload(semantics, self.layout, self.options)
             self.monitor = ClaimMonitor(instance, self.layout, self.options)
+            self.workload = Workload(semantics, self.layout, self.options, self.monitor.permits)
         except BaseException:
             system.close()
             raise

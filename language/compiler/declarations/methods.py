@@ -27,7 +27,13 @@ _ROLES = (
 _FAIRNESS = (temporal.weak_fairness, temporal.strong_fairness)
 _NAMED = 'give each its own name in the class body: `moves = weak_fairness("step")`'
 _HARMLESS = (abc.abstractmethod, typing.final, getattr(typing, "override", None))
-_RULES = code_rules.derives, code_rules.recovers, code_rules.for_nodes, code_rules.scenario
+_RULES = (
+    code_rules.derives,
+    code_rules.permits,
+    code_rules.recovers,
+    code_rules.for_nodes,
+    code_rules.scenario,
+)
 _BUILTIN = contextlib.contextmanager, staticmethod, classmethod, property, functools.cached_property
 
 

@@ -77,10 +77,21 @@ class DerivedHistory:
             fitting = {c[name] for c in self._choices if all(c[x] == reported[x] for x in shown)}
             if len(fitting) == 1:
                 state.values[name] = fitting.pop()
-            else:
+            elif not self._assign(name, state):
                 error = f"the first reports do not tell which initial value `{name}` has"
                 state.give_up([name], Gap(error=error))
         return state
+
+    def _assign(self, variable: str, state: ObservedState) -> bool:
+        """Take the value from a rule that sets a variable without reading it, if there is one."""
+        known = {name: value for name, value in state.values.items() if name not in self.chosen}
+        for name, rule in self._after_changes.items():
+            if variable in rule.variables and not rule.takes_before:
+                result = self._semantics.derived(name, [known], "", {})
+                if not result.gap and variable in result.value:
+                    state.values[variable] = result.value[variable]
+                    return True
+        return False
 
     def after(self, before: ObservedState, observation: Observation) -> ObservedState:
         """The next state."""

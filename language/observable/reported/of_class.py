@@ -18,7 +18,14 @@ from ...base.kinds import Durability, PropertyKind
 from ...cpython.declared_types import ANYTHING, DeclaredType
 from ...cpython.machine import SpecMachine
 from ...cpython.rules import only_asserts
-from ...declare.code_rules import DerivesMark, ForNodesMark, RecoversMark, ScenarioMark, rule_mark
+from ...declare.code_rules import (
+    DerivesMark,
+    ForNodesMark,
+    PermitsMark,
+    RecoversMark,
+    ScenarioMark,
+    rule_mark,
+)
 from ...declare.declarations import given_name, mark_of
 from ...declare.members import DeclarationError, DeclarationErrors
 from ...instance import Instance
@@ -114,6 +121,8 @@ class ReportedClass:
         self._tests: dict[str, Callable[..., bool]] = {}
         self._replacements: dict[str, Function] = {}
         self._wanted: dict[str, list[str]] = {}
+        self._conditions: dict[str, list[tuple[Function, list[str]]]] = {}
+        self._scopes: dict[str, Callable[..., object]] = {}
         self.actions = {name: rule.kind for name, rule in machine.rules.actions.items()}
         self.variables: dict[str, ReportedVariable] = {}
         self.claims: dict[str, ReportedClaim] = {}
@@ -191,6 +200,8 @@ class ReportedClass:
                     self._tests[name] = _test_of(function, None)
                 case ScenarioMark() as mark:
                     self._add_scenario(name, function, mark)
+                case PermitsMark(action=action):
+                    self._add_condition(function, action)
                 case ForNodesMark(replaces=replaced) if replaced:
                     self._add_replacement(replaced, function, claims)
                 case _ if not isinstance(_kind_of(function), PropertyKind):
@@ -215,6 +226,8 @@ class ReportedClass:
             return None
 
         self.scenarios[name] = Scenario(lead, mark.reads, mark.compacts)
+        if mark.when:
+            self._scopes[name] = mark.when
 
     def _add_replacement(self, name: str, function: Function, claims: Collection[str]) -> None:
         """A claim beside the function is known even if the manifest leaves it out."""
@@ -246,6 +259,16 @@ class ReportedClass:
         )
         self._functions[name] = function
         self._tests[name] = _test_of(function, mark.unless)
+        if when := getattr(rule_mark(function), "when", None) or mark.when:
+            self._scopes[name] = when
+
+    def _add_condition(self, function: Function, action: str) -> None:
+        if mistake := self._unknown_name(function, DerivesMark((), frozenset([action]), {})):
+            if is_protocol(subject_of(function)):
+                return
+            raise mistake
+        wanted = list(signature_of(function).parameters)[1:]
+        self._conditions.setdefault(action, []).append((function, wanted))
 
     def _add_rule(self, function: Function, mark: DerivesMark) -> None:
         if mistake := self._unknown_name(function, mark):
@@ -404,6 +427,32 @@ class ReportedClass:
             return Evaluation(None, read, _gap_of(error, f"the rule {function.__name__}"))
         changes = {n: value for n, value in values.items() if value != states[-1].get(n, UNKNOWN)}
         return Evaluation(changes, read)
+
+    def applies(self, claim: str) -> bool:
+        """See `ReportedSemantics`."""
+        if claim not in self._scopes:
+            return True
+        try:
+            return bool(self._scopes[claim](self._view({}, set(), False)))
+        except _FAILURES as error:
+            problem = _gap_of(error, "it").error or "it reads a variable, and not only parameters"
+            raise UsageError(f"the `when` of {claim} has no result: {problem}") from None
+
+    def permits(self, action: str, state: Values, arguments: Mapping[str, object]) -> bool:
+        """See `ReportedSemantics`."""
+        for function, wanted in self._conditions.get(action, ()):
+            try:
+                given = {name: self._argument(action, name, arguments[name]) for name in wanted}
+                if not function(self._view(state, set(), False), **given):
+                    return False
+            except (NotReported, CannotJudge, RangeTooWide):
+                continue
+            except ActionDisabled:
+                return False
+            except _FAILURES as error:
+                subject = f"the condition {function.__name__}"
+                raise UsageError(_gap_of(error, subject).error) from None
+        return True
 
     def _argument(self, action: str, name: str, report: object) -> Any:
         if (action, name) not in self._argument_decoders:

@@ -149,6 +149,12 @@ class ReportedSemantics(Protocol):
     ) -> Evaluation:
         """The variables that a rule changes in the last state, with their new values."""
 
+    def applies(self, claim: str) -> bool:
+        """False for a claim, a witness or a scenario that is meant for other parameters."""
+
+    def permits(self, action: str, state: Values, arguments: Mapping[str, object]) -> bool:
+        """False if a condition forbids a request. One that cannot be judged does not."""
+
     def guesses(self) -> Sequence[str]:
         """A sentence for each value so far that had two readings."""
 

@@ -35,7 +35,7 @@ class ClaimTracker:
         self._claims = [
             _TrackedClaim(name, claim.kind.of_steps, claim.kind not in SAFETY)
             for name, claim in semantics.claims.items()
-            if name not in skipped
+            if name not in skipped and semantics.applies(name)
         ]
         self.muted: set[str] = set()
         self.wanted: set[str] = set()

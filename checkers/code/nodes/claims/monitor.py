@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from quorate.harness.nodes.events import EventKind, NodeEvent, RecordedEvent
 from quorate.harness.nodes.options import NodeOptions
@@ -56,7 +56,11 @@ class ClaimMonitor:
         self._layout = layout
         self._skipped = options.skip
         self._goals = [name for name in semantics.goals if name not in options.skip]
-        self.scenarios = {n: x for n, x in semantics.scenarios.items() if n not in options.skip}
+        self.scenarios = {
+            name: scenario
+            for name, scenario in semantics.scenarios.items()
+            if name not in options.skip and semantics.applies(name)
+        }
         self._tracker = ClaimTracker(semantics, options.skip)
         self._history = self._tracker.history
         self._cluster = ClusterShares(semantics, layout.hosts, self._history.derivable)
@@ -222,6 +226,10 @@ class ClaimMonitor:
             if is_late and name not in self.muted:
                 return name
         return None
+
+    def permits(self, action: str, arguments: Mapping[str, object]) -> bool:
+        """True unless a condition of the spec forbids a request in the present state."""
+        return self._semantics.permits(action, self._timeline.now.values, arguments)
 
     def text_of(self, claim: str) -> str:
         """The sentence that explains a claim; empty if it has none."""

@@ -53,6 +53,9 @@ class Server(SocketNode):
         if "membership" in self.parameters:
             changes = [entry for entry in raft.log if "configuration" in entry]
             state["logged_configurations"] = {value(x): x["configuration"] for x in changes}
+            state["configuration_in_use"] = raft.configuration
+            snapshot = raft.snapshot
+            state["snapshot_configurations"] = {snapshot["index"]: snapshot.get("configuration")}
         return state
 
 
