@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, Protocol, cast
 
+from quorate.invariants.raft_scenarios import members_change
 from quorate.language import (
     Map,
     Node,
@@ -137,10 +138,6 @@ def _latest(spec: RaftMembership, server: Node) -> _Voters:
     return spec.configuration_at(server, len(spec.log[server]))
 
 
-def _members_change(spec: RaftMembership) -> bool:
-    return spec.membership is not MembershipMode.NONE
-
-
 def _is_joint(spec: RaftMembership) -> bool:
     return spec.membership is MembershipMode.JOINT
 
@@ -150,7 +147,7 @@ def _counts_at_apply(spec: RaftMembership) -> bool:
 
 
 def _counts_at_append(spec: RaftMembership) -> bool:
-    return _members_change(spec) and not _counts_at_apply(spec)
+    return members_change(spec) and not _counts_at_apply(spec)
 
 
 def _elects_by_log(spec: RaftMembership) -> bool:
@@ -206,7 +203,7 @@ def _names_other_members(spec: RaftMembership, server: Node, members: Set[Node])
 
 
 @named("OneChangeAtATime")
-@for_nodes(only=True, stricter=True, when=_members_change)
+@for_nodes(only=True, stricter=True, when=members_change)
 @invariant
 def one_change_at_a_time(spec: RaftMembership) -> bool:
     """A leader appends a configuration only once the previous one is committed (4.1, 4.3)."""
@@ -236,7 +233,7 @@ def _majorities_meet(one: Collection[Node], other: Collection[Node]) -> bool:
 
 
 @named("QuorumsOverlap")
-@for_nodes(only=True, stricter=True, when=_members_change)
+@for_nodes(only=True, stricter=True, when=members_change)
 @invariant
 def quorums_overlap(spec: RaftMembership) -> bool:
     """Each quorum of a new configuration shares a server with each quorum of the last (4.1)."""
@@ -260,7 +257,7 @@ def _deciding(spec: RaftMembership, changes: list[_Change], index: int) -> Itera
 
 
 @named("CommittedByQuorum")
-@for_nodes(only=True, stricter=True, when=_members_change)
+@for_nodes(only=True, stricter=True, when=members_change)
 @step_property
 def committed_by_quorum(spec: RaftMembership, after: RaftMembership) -> bool:
     """A leader commits only what a majority of each set in its configuration stores (4.1, 4.3)."""
@@ -289,7 +286,7 @@ def committed_by_quorum(spec: RaftMembership, after: RaftMembership) -> bool:
 
 
 @named("UsesLatestConfiguration")
-@for_nodes(only=True, stricter=True, when=_members_change)
+@for_nodes(only=True, stricter=True, when=members_change)
 @invariant
 def uses_latest_configuration(spec: RaftMembership) -> bool:
     """A server uses its log's configuration, also after a truncation, snapshot or restart (4.1).
@@ -306,7 +303,7 @@ def uses_latest_configuration(spec: RaftMembership) -> bool:
 
 
 @named("SnapshotHasConfiguration")
-@for_nodes(only=True, stricter=True, when=_members_change)
+@for_nodes(only=True, stricter=True, when=members_change)
 @invariant
 def snapshot_has_configuration(spec: RaftMembership) -> bool:
     """A snapshot has the configuration as of its last index, and no later one (5.1)."""
@@ -334,7 +331,7 @@ def _one_change_pending_while_up(spec: RaftMembership) -> bool:
 @for_nodes(replaces="removed_not_needed", stricter=True, when=_elects_by_log)
 def _removed_not_needed_unless_back(spec: RaftMembership) -> bool:
     """Code that queues or passes on requests may add a server again after its removal."""
-    if not _members_change(spec):
+    if not members_change(spec):
         return True
     changes = [change for server in spec.servers for change in _changes(spec, server)]
     joined = {s for change in changes for s in change.new[-1] if s not in change.old[-1]}

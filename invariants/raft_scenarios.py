@@ -10,8 +10,15 @@ from collections.abc import Collection
 from typing import Any, Protocol
 
 from quorate.language import Map, Node, Nodes, Seq, Set, SteeredRun, named, scenario
+from quorate.models.raft.membership import MembershipMode, RaftMembership
 
 __all__ = [
+    "change_is_overwritten",
+    "split_during_change",
+    "elected_during_change",
+    "leader_is_removed",
+    "snapshot_during_change",
+    "change_in_a_snapshot",
     "conflicting_snapshot",
     "deposed_leader_is_read",
     "lagging_candidate",
@@ -221,6 +228,150 @@ def restart_of_all(spec: Servers, run: SteeredRun) -> None:
         run.restart(server)
     run.lose(spec.servers, spec.servers)
     _read(spec, run, _elect_one(spec, run, spec.servers))
+
+
+# Changes of members
+
+
+def members_change(spec: RaftMembership) -> bool:
+    """The instance has a method of change."""
+    return spec.membership is not MembershipMode.NONE
+
+
+@named("change-is-overwritten")
+@scenario(when=members_change)
+def change_is_overwritten(spec: RaftMembership, run: SteeredRun) -> None:
+    """A deposed leader gets two changes, and its successor gets one as soon as it leads."""
+    old = _begin(spec, run)
+    _isolate(spec, run, old)
+    _change(spec, run, old)
+    _change(spec, run, old)
+    new = _elect_one(spec, run, spec.servers - {old})
+    if run.random.random() < 0.6:
+        _change(spec, run, new, staying=old)
+        run.wait({new}, timeouts=1)
+        new = _elect_one(spec, run, spec.servers - {old})
+    _write(spec, run, new, times=run.random.choice((1, 5)))
+    _rejoin(spec, run, old, new)
+    _read_as_leader(spec, run, old)
+
+
+@named("split-during-change")
+@scenario(when=members_change)
+def split_during_change(spec: RaftMembership, run: SteeredRun) -> None:
+    """The network splits during a change. Each side gets requests, and holds elections."""
+    leader = _begin(spec, run)
+    others = list(spec.servers - {leader})
+    near = Set([leader, *run.random.sample(others, (len(others) + run.random.randint(0, 1)) // 2)])
+    far = spec.servers - near
+    run.hold(spec.servers, {leader})
+    _change(spec, run, leader, members=run.random.choice((near, far)))
+    if run.random.random() < 0.6:  # Both sides hear of the change.
+        run.wait({leader}, timeouts=0.5)
+    run.lose(spec.servers, spec.servers)
+    run.hold(near, far)
+    run.hold(far, near)
+    if run.random.random() < 0.4:
+        run.restart(leader)
+    for side in (far, near):
+        run.wait(side, timeouts=3)
+        for server in side:
+            run.request(server, "client_request")
+            run.read(server)
+        run.wait(side, timeouts=1)
+    run.release(spec.servers, spec.servers)
+    _read(spec, run, _elect_one(spec, run, spec.servers))
+
+
+@named("elected-during-change")
+@scenario(when=members_change)
+def elected_during_change(spec: RaftMembership, run: SteeredRun) -> None:
+    """A leader restarts before it has committed a change, which its successor has to finish."""
+    old = _begin(spec, run)
+    run.hold(spec.servers, {old})
+    _change(spec, run, old)
+    run.wait({old}, timeouts=0.5)
+    run.restart(old)
+    run.lose(spec.servers, spec.servers)
+    new = _elect_one(spec, run, spec.servers)
+    if run.random.random() < 0.5:
+        _change(spec, run, new)
+    _read(spec, run, new)
+
+
+@named("leader-is-removed")
+@scenario(when=members_change)
+def leader_is_removed(spec: RaftMembership, run: SteeredRun) -> None:
+    """A leader removes itself while one follower is cut off, and gets further requests."""
+    leader = _begin(spec, run)
+    staying = spec.peers(leader)
+    _isolate(spec, run, _follower(spec, run, leader))
+    if spec.membership is MembershipMode.JOINT:
+        run.request(leader, "reconfigure", members=staying)
+    else:
+        run.request(leader, "remove_server", peer=leader)
+    run.request(leader, "client_request")
+    run.read(leader)
+    run.wait({leader}, timeouts=1)
+    run.release(spec.servers, spec.servers)
+    run.wait(spec.servers, timeouts=3)
+    _read(spec, run, leader)
+
+
+@named("snapshot-during-change")
+@scenario(compacts="log", when=members_change)
+def snapshot_during_change(spec: RaftMembership, run: SteeredRun) -> None:
+    """A leader compacts the entries before a change, which is then overwritten."""
+    old = _begin(spec, run)
+    known = len(spec.log[old])
+    run.hold(spec.servers, {old})
+    for _ in range(run.random.randint(4, 6)):
+        run.request(old, "client_request")
+    run.wait()
+    run.hold({old}, spec.servers)
+    _change(spec, run, old)
+    run.release(spec.servers, {old})
+    run.reach(lambda: run.dropped("log", old) > known, {old})
+    _isolate(spec, run, old)
+    new = _elect_one(spec, run, spec.servers - {old})
+    _write(spec, run, new)
+    _rejoin(spec, run, old, new)
+    _read_as_leader(spec, run, old)
+
+
+@named("change-in-a-snapshot")
+@scenario(compacts="log", when=members_change)
+def change_in_a_snapshot(spec: RaftMembership, run: SteeredRun) -> None:
+    """A follower learns of a change only from a snapshot, and is then elected and read."""
+    leader = _begin(spec, run)
+    follower = _follower(spec, run, leader)
+    _isolate(spec, run, follower)
+    _change(spec, run, leader, staying=follower, members=spec.servers)
+    run.wait({leader}, timeouts=1)
+    _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]))
+    _rejoin(spec, run, follower, leader)
+    _read_as_leader(spec, run, follower)
+
+
+def _change(
+    spec: RaftMembership,
+    run: SteeredRun,
+    leader: Node,
+    *,
+    staying: Node | None = None,
+    members: Collection[Node] = (),
+) -> None:
+    """Ask for any change that keeps a server, or for one that leads towards some members."""
+    present = spec.members(leader)
+    wanted = Set(members)
+    if not wanted or wanted == present:
+        wanted = Set(s for s in spec.servers if s == staying or run.random.random() < 0.6)
+    if spec.membership is MembershipMode.JOINT:
+        run.request(leader, "reconfigure", members=wanted)
+        return
+    differing = [s for s in spec.servers if (s in wanted) != (s in present)]
+    peer = run.random.choice(differing or list(spec.servers))
+    run.request(leader, "remove_server" if peer in present else "add_server", peer=peer)
 
 
 # Their parts
