@@ -52,12 +52,11 @@ class CachingDecoder(Decoder):
     def __init__(self, context: VariableContext) -> None:
         super().__init__(context)
         self._values: dict[bytes, Value] = {}
-        self._objects: dict[int, tuple[Value, Any]] = {}
 
     def begin(self) -> None:
         """See `Decoder`."""
         self._values.clear()
-        self._objects.clear()
+        self.objects.clear()
 
     def decode(self, report: Any) -> Value:
         """See `Decoder`."""
@@ -79,14 +78,14 @@ class CachingDecoder(Decoder):
         """See `Decoder`."""
         if private:
             return super().live(value, private=True)
-        if known := self._objects.get(id(value)):
+        if known := self.objects.get(id(value)):
             return known[1]
-        if len(self._objects) > _MOST_REMEMBERED:
-            self._objects.clear()
+        if len(self.objects) > _MOST_REMEMBERED:
+            self.objects.clear()
         unknowns = self.context.unknowns_made
         made = super().live(value, private=False)
         if self.context.unknowns_made == unknowns:  # Lists take an object as equal to itself.
-            self._objects[id(value)] = value, made
+            self.objects[id(value)] = value, made
         return made
 
 
@@ -175,6 +174,10 @@ class SetDecoder(_CollectionDecoder):
 
     def _live(self, value: Value, *, private: bool) -> Any:
         return LiveSet(value, self._in_order) if self._cls is Set else self._cls(value)
+
+    def is_unchanged(self, private: Any, value: Value) -> bool:
+        """See `Decoder`."""
+        return type(private) is LiveSet and private._items == value
 
 
 class BagDecoder(_CollectionDecoder):
@@ -296,10 +299,11 @@ class MapDecoder(CachingDecoder):
 
     def _live(self, value: Value, *, private: bool) -> Any:
         items = value.copy()
+        is_partial = False
         may_be_partial = self.context.may_have_unknown or Unknown in map(type, items.values())
         if may_be_partial or not self.value.is_own_object:
             items = {key: self.value.live(item, private=private) for key, item in value.items()}
-        is_partial = _is_partial(items.values())
+            is_partial = _is_partial(items.values())
         if self._declared.is_library:
             items = LiveMap(items)
             items.default = partial(self.value.live, self._default, private=private)
@@ -307,6 +311,15 @@ class MapDecoder(CachingDecoder):
         else:
             items = self._declared._dict(items, self._initial)
         return PartialMap(items) if is_partial else items
+
+    def is_unchanged(self, private: Any, value: Value) -> bool:
+        """See `Decoder`."""
+        if type(private) is not LiveMap or type(value) is not FrozenMap:
+            return False
+        items = value.copy()
+        return list(private) == list(items) and all(
+            map(self.value.is_unchanged, private.values(), items.values())
+        )
 
     def blank(self) -> Value:
         """The map without any reported key."""

@@ -19,6 +19,9 @@ class Occurrence(NamedTuple):
     arguments: Mapping[str, object] = {}
 
 
+_NO_STEP = Occurrence(None)
+
+
 class Observation(NamedTuple):
     """All that one event has shown: some steps, and then the `reported` state.
 
@@ -117,8 +120,10 @@ class DerivedHistory:
         rules = self._after_changes
         due = {n for n in rules if rules[n].takes_before or _has_read(state, n, state.changed)}
         for _ in rules:
+            if not due:
+                return
             for name in filter(due.__contains__, rules):
-                if changed := self._run(name, before, state, Occurrence(None)):
+                if changed := self._run(name, before, state, _NO_STEP):
                     readers = (other for other in rules if _has_read(state, other, changed))
                     due.update(other for other in readers if not rules[other].takes_before)
                 due.remove(name)
@@ -133,11 +138,12 @@ class DerivedHistory:
             return ()
         states = [before.values, state.values] if rule.takes_before else [state.values]
         result = self._semantics.derived(name, states, occurrence.action, occurrence.arguments)
-        state.reads = {**state.reads, name: result.read}
-        self._ever_read[name] |= result.read
+        if state.reads.get(name) != result.read:
+            state.reads = {**state.reads, name: result.read}
+            self._ever_read[name] |= result.read
         if result.gap:
             state.give_up(kept, cause_of(result.gap, state))
-        elif rule.takes_before and result.read.isdisjoint(state.changed):
+        elif not result.value or (rule.takes_before and result.read.isdisjoint(state.changed)):
             return ()
         else:
             kept = [variable for variable in kept if variable in result.value]

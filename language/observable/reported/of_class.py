@@ -87,23 +87,39 @@ class _PresentView:
         return getattr(self.__view(), name)
 
 
-class _LazyAttribute:
-    """Notes the first read of a variable or parameter. Later reads find it in the object."""
+class _LazyVariable:
+    """Notes the first read of a variable. Later reads find it in the object."""
 
-    def __init__(self, name: str, decoder: Decoder | None, ranges: Ranges) -> None:
+    def __init__(self, name: str, decoder: Decoder) -> None:
         self._name = name
         self._decoder = decoder
+        self._shared = decoder.objects
+
+    def __get__(self, view: _StateView, owner: type) -> Any:
+        name = self._name
+        view._view_read.add(name)
+        frozen = view._view_values.get(name, UNKNOWN)
+        private = view._view_private
+        if not private and (known := self._shared.get(id(frozen))):
+            value = known[1]
+        else:
+            value = shown(self._decoder.live(frozen, private=private))
+        setattr(view, name, value)
+        return value
+
+
+class _LazyParameter:
+    """Notes the first read of a parameter, whose range may have grown."""
+
+    def __init__(self, name: str, ranges: Ranges) -> None:
+        self._name = name
         self._ranges = ranges
 
     def __get__(self, view: _StateView, owner: type) -> Any:
         name = self._name
         view._view_read.add(name)
-        if self._decoder is None:
-            value = self._ranges.parameters[name]
-        else:
-            frozen = view._view_values.get(name, UNKNOWN)
-            value = shown(self._decoder.live(frozen, private=view._view_private))
-        view.__dict__[name] = value
+        value = self._ranges.parameters[name]
+        setattr(view, name, value)
         return value
 
 
@@ -139,10 +155,8 @@ class ReportedClass:
             self._add_variable(name, initial.pop(name, None))
         self._add_functions()
         constants = {name: initial[name] for name in program.variables if name in initial}
-        lazy = {
-            name: _LazyAttribute(name, self._decoders.get(name), self._ranges)
-            for name in (*self.variables, *program.parameters)
-        }
+        lazy: dict[str, object] = {n: _LazyParameter(n, self._ranges) for n in program.parameters}
+        lazy |= {name: _LazyVariable(name, decoder) for name, decoder in self._decoders.items()}
         self._view = type(program.spec)(program.spec.__name__, (_StateView, program.spec), {})
         for name, attribute in (constants | self._replacements | lazy).items():
             setattr(self._view, name, attribute)
@@ -381,7 +395,7 @@ class ReportedClass:
     ) -> Evaluation:
         """A result, or a gap if a comparison with a bound has hidden what would change it."""
         comparisons = self._ranges.comparisons
-        if result.gap or not comparisons.deciding:
+        if result.gap:
             return result
         comparisons.are_wide = True
         wide = evaluate()
@@ -397,7 +411,8 @@ class ReportedClass:
 
     def _truth(self, name: str, states: Sequence[Values]) -> Evaluation:
         read: set[str] = set()
-        views = [self._view(values, read, False) for values in states]
+        first = self._view(states[0], read, False)
+        views = (first,) if len(states) == 1 else (first, self._view(states[1], read, False))
         try:
             return Evaluation(self._tests[name](*views), read)
         except _FAILURES as error:
@@ -408,8 +423,11 @@ class ReportedClass:
     ) -> Evaluation:
         """See `ReportedSemantics`."""
         self._ranges.comparisons.deciding = ""
+        result = self._derived(rule, states, action, arguments)
+        if not self._ranges.comparisons.deciding:
+            return result
         evaluate = partial(self._derived, rule, states, action, arguments)
-        return self._confirmed(evaluate(), evaluate, f"the rule {self._functions[rule].__name__}")
+        return self._confirmed(result, evaluate, f"the rule {self._functions[rule].__name__}")
 
     def _derived(
         self, rule: str, states: Sequence[Values], action: str, arguments: Mapping[str, object]
@@ -417,16 +435,24 @@ class ReportedClass:
         read: set[str] = set()
         views = [self._view(values, read, True) for values in states]
         function = self._functions[rule]
-        kept = self.rules[rule].variables
         try:
             given = {n: self._argument(action, n, arguments[n]) for n in self._wanted[rule]}
             function(*views, **given)
-            touched = vars(views[-1])
-            values = {name: self.decoded(name, touched[name]) for name in kept if name in touched}
+            changes = self._changes(rule, states[-1], vars(views[-1]))
         except _FAILURES as error:
             return Evaluation(None, read, _gap_of(error, f"the rule {function.__name__}"))
-        changes = {n: value for n, value in values.items() if value != states[-1].get(n, UNKNOWN)}
         return Evaluation(changes, read)
+
+    def _changes(self, rule: str, state: Values, touched: Mapping[str, Any]) -> Values:
+        changes = {}
+        for name in self.rules[rule].variables:
+            decoder = self._decoders[name]
+            old = state.get(name, UNKNOWN)
+            if name in touched and not decoder.is_unchanged(touched[name], old):
+                new = decoder.decode(touched[name])
+                if new != old:
+                    changes[name] = new
+        return changes
 
     def applies(self, claim: str) -> bool:
         """See `ReportedSemantics`."""

@@ -52,6 +52,8 @@ class Decoder:
 
     def __init__(self, context: VariableContext) -> None:
         self.context = context
+        self.objects: dict[int, tuple[Value, Any]] = {}
+        """The values whose objects all claims share, each with its object, by their `id`."""
         self._hidden = {*context.style.hidden, Unknown}
         context.decoders.append(self)
 
@@ -88,6 +90,10 @@ class Decoder:
 
     def _live_unknown(self, value: Unknown) -> Any:
         return Hidden(self.context.name)
+
+    def is_unchanged(self, private: Any, value: Value) -> bool:
+        """True only if a rule has left the object for a value as it was. Decoding takes longer."""
+        return private is value
 
     def blank(self) -> Value:
         """The value of a place for which the spec gives no initial one."""
@@ -204,6 +210,8 @@ class MemberDecoder(Decoder):
         self.names = [name_of(x) for x in self._members if isinstance(x, Enum | str)]
         self._seen: set[Any] = set()
         self._extra: dict[str, Text] = {}
+        self._certain: dict[str | bool, Value] = {}
+        """The members for the reports so far that have only one reading."""
         self.expected = " or ".join(map(_written, self._members))
 
     def member(self, report: Any) -> Value:
@@ -217,10 +225,14 @@ class MemberDecoder(Decoder):
         return self._table.readings(name_of(report) if isinstance(report, Enum) else report)
 
     def _decode(self, report: Any) -> Value:
+        if type(report) in (str, bool) and report in self._certain:
+            return self._certain[report]
         if readings := self._readings(report):
             member = readings[0]
             if len(readings) > 1:  # A similar name comes before a value.
                 member = self.context.ambiguities.first(report, readings[::-1])
+            elif type(report) in (str, bool):
+                self._certain[report] = member
             self._seen.add(member)
             return member
         name = name_of(report) if isinstance(report, Enum) else report
@@ -291,7 +303,7 @@ class NodeDecoder(Decoder):
 
     def decode_key(self, report: Any) -> Value:
         """See `Decoder`."""
-        known = self._nodes.get(report) if type(report) is str else None
+        known = self._nodes.get(report) if type(report) in (str, Node) else None
         return known or super().decode_key(report)
 
     def _known(self, report: Any) -> Value:
