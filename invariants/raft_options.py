@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, Protocol, cast
 
-from quorate.invariants.raft_scenarios import members_change
 from quorate.language import (
     Map,
     Node,
@@ -144,6 +143,11 @@ def _is_joint(spec: RaftMembership) -> bool:
 
 def _counts_at_apply(spec: RaftMembership) -> bool:
     return spec.max_applied > 0
+
+
+def members_change(spec: RaftMembership) -> bool:
+    """The instance has a method of change."""
+    return spec.membership is not MembershipMode.NONE
 
 
 def _counts_at_append(spec: RaftMembership) -> bool:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any, Protocol
 
+from quorate.invariants.raft_options import members_change
 from quorate.language import Map, Node, Nodes, Seq, Set, SteeredRun, named, scenario
 from quorate.models.raft.membership import MembershipMode, RaftMembership
 
@@ -231,11 +232,6 @@ def restart_of_all(spec: Servers, run: SteeredRun) -> None:
 
 
 # Changes of members
-
-
-def members_change(spec: RaftMembership) -> bool:
-    """The instance has a method of change."""
-    return spec.membership is not MembershipMode.NONE
 
 
 @named("change-is-overwritten")
