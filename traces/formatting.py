@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from quorate.language.declare.processes import ProcessStep, ProgramPoint
-from quorate.language.values.core import FrozenBag, Node, Text, Value, order_key
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from quorate.language.values.enums import name_of
 from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.labels import Label
@@ -40,6 +40,26 @@ class GenericRecord:
 
     tag: str
     fields: tuple[tuple[str, Value], ...]
+
+
+class NumberedFromOne(tuple[Value, ...]):
+    """A list whose first element is shown with the index 1."""
+
+    __slots__ = ()
+
+
+def numbered_from_one(value: Value) -> Value:
+    """A value for display only, whose lists count from 1 at any depth."""
+    match value:
+        case TlaValue() | FrozenBag() | OrderedItems():
+            return value
+        case GenericRecord(tag, fields):
+            return GenericRecord(tag, tuple((name, numbered_from_one(x)) for name, x in fields))
+        case tuple() if not (is_row(value) or is_record(value)):
+            return NumberedFromOne(map(numbered_from_one, value))
+        case Mapping():
+            return FrozenMap({key: numbered_from_one(item) for key, item in value.items()})
+    return value
 
 
 def show(value: Value) -> str:
@@ -134,7 +154,7 @@ def step_text(label: Label) -> str:
 def part_name(name: str, whole: Value, key: Value) -> str:
     """The path to `whole[key]` as its spec writes it. TLA+ counts from 1."""
     if not isinstance(whole, TlaValue):
-        return f"{name}[{show(key)}]"
+        return f"{name}[{show(key + 1 if isinstance(whole, NumberedFromOne) else key)}]"
     return entry_name(name, whole, key + 1 if isinstance(whole, TlaSequence) else key)
 
 

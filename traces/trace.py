@@ -19,8 +19,10 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import FileError
 from quorate.support.omissions import SourceLine
 
-from .formatting import readable
+from .formatting import numbered_from_one, readable
 
+NODES_ENGINE = "nodes"
+"""The engine of a run of free nodes."""
 Setting = int | bool | str
 """The value of a parameter as it is stored: a node set by its size, an enumeration by member."""
 
@@ -271,7 +273,9 @@ class Trace:
         return dict(zip(self.variables, self.states[index], strict=True))
 
     def shown(self, index: int) -> dict[str, object]:
-        """The same, for display only."""
+        """The same, for display only. Free nodes report indexes that count from 1."""
+        if self.meta.engine == NODES_ENGINE:
+            return {name: numbered_from_one(value) for name, value in self.named(index).items()}
         return dict(zip(self.variables, readable(self.states[index]), strict=True))
 
     def move(self, step: int) -> ProcessStep | None:

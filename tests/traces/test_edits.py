@@ -105,3 +105,14 @@ def test_without_messages_only_its_name_makes_an_int_a_node():
         (Kind.INTERNAL, {"slot": 0, "worker": 1}, [], (1, 0)),
         (Kind.INTERNAL, {"source": 0, "target": 1}, [], (0, 1)),
     ) == [(None, "worker 1"), (None, "system")]
+
+
+@pytest.mark.parametrize(("engine", "field"), [("explore", "log[a][1]"), ("nodes", "log[a][2]")])
+def test_a_run_of_free_nodes_numbers_a_log_from_one(engine, field):
+    states = (FrozenMap({"a": (7,)}),), (FrozenMap({"a": (7, 8)}),)
+    label = Label("append", Kind.INTERNAL, ())
+    trace = Trace(("log",), states, (label,), TraceMeta(model="logs", engine=engine))
+    before = trace.shown(0)
+    after = trace.shown(1)
+    assert [edit.field for edit in edits(before["log"], after["log"], "log")] == [field]
+    assert [part.field for cell in changes_of(before, after) for part in parts_of(cell)] == [field]

@@ -14,10 +14,10 @@ from quorate.reports.summaries import NodeFailureSummary
 from quorate.support.errors import UsageError, abridged
 from quorate.support.escaping import plain
 from quorate.support.version import VERSION
-from quorate.traces.itf.document import OF_NODES, document_of
+from quorate.traces.itf.document import document_of
 from quorate.traces.itf.files import render_json, write_atomically
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import TraceMeta, stored
+from quorate.traces.trace import NODES_ENGINE, TraceMeta, stored
 
 from ...catalog.named_code import replay_command
 from ...catalog.objects import IN_MEMORY
@@ -49,7 +49,7 @@ def summarised(
         model=plan.named.name,
         parameters=stored(tester.instance.parameters),
         flaws=plan.flaws,
-        engine=OF_NODES,
+        engine=NODES_ENGINE,
         versions={"quorate": VERSION, "python": platform.python_version()},
         command=command,
         note=headline,
