@@ -290,6 +290,7 @@ class FileWatcher:
         number = fd.fileno() if hasattr(fd, "fileno") else fd
         if (inode := self._inode(number) if isinstance(number, int) else None) is not None:
             name = inode if inode.parent and inode.parent.parent else _TOP
+            self._loop.threads.on_work()
             self._before(f"the sync of {name}", PointKind.SYNC)
             self.disk.sync(inode)
         elif (host := self.host()) is not None and host.dead:

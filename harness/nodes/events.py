@@ -2,6 +2,8 @@
 
 Each node has a clock of its own, in milliseconds. It stands still between the node's events, and
 never passes a timer that has not fired.
+
+A node can leave work under way, such as a write to its disk. A later event DONE ends each piece.
 """
 
 from __future__ import annotations
@@ -35,6 +37,7 @@ class EventKind(Enum):
     TIMEOUT = "timeout"
     REQUEST = "request"
     DISCONNECT = "disconnect"
+    DONE = "done"
 
 
 class Request(NamedTuple):
@@ -50,7 +53,8 @@ class NodeEvent(NamedTuple):
 
     `peer` is the sender of a `message`, or the other end of a broken connection. With a `cut`, the
     node crashes after that many points of this event, or at its end if it has fewer. A CRASH
-    has one too, for the unsynced writes that are `kept`.
+    has one too, for the unsynced writes that are `kept`. DONE names the `work` that has ended.
+    If `slow` is not 0, the work that the node begins takes time, and other events can come first.
     """
 
     kind: EventKind
@@ -61,6 +65,8 @@ class NodeEvent(NamedTuple):
     timer: str = ""
     request: Request | None = None
     cut: CrashPoint | None = None
+    work: int = 0
+    slow: float = 0
 
 
 class Outgoing(NamedTuple):
@@ -102,6 +108,13 @@ class Reaction:
     """The error that has ended the node: a line that names it, and then any details."""
     goes_on: bool = False
     """True if the panic has ended only a callback, task or thread. The reaction is complete."""
+    work: tuple[int, ...] = ()
+    """The numbers of the pieces of work that the node has begun."""
+    is_busy: bool = False
+    """Is set by the driver if work is under way, so that the `state` may be half-done.
+
+    The first reaction after that work has all variables that were reported meanwhile.
+    """
 
 
 class RecordedEvent(NamedTuple):

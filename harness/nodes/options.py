@@ -12,6 +12,7 @@ from quorate.support.suggestions import brief, unknown
 from ..guarantees import NetworkGuarantee
 
 ANSWERS = ("register", "counter", "spec")
+_SWITCHES = ("colocated", "connections", "leases", "restarts", "power_loss", "slow_work", "prints")
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
 
 
@@ -45,6 +46,8 @@ class NodeOptions:
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
     power_loss: bool = False
     """True if a crash of a `SocketNode` also loses unsynced writes. Otherwise it is `kill -9`."""
+    slow_work: bool = True
+    """False if the work that a node hands over, such as a write to its disk, never takes time."""
     reimport: tuple[str, ...] = ()
     """The packages that each life of a `SocketNode` imports anew, to have its own globals."""
     survives: tuple[str, ...] = ()
@@ -69,6 +72,11 @@ class NodeOptions:
     def is_timed(self) -> bool:
         """True if a run is only valid while all clocks keep step."""
         return self.leases or NetworkGuarantee.BOUNDED_DELAY in self.guarantees
+
+    @property
+    def allows_slow_work(self) -> bool:
+        """True if work may take time. A late reply would break a bound on delays."""
+        return self.slow_work and NetworkGuarantee.BOUNDED_DELAY not in self.guarantees
 
     @property
     def has_reads(self) -> bool:
@@ -96,7 +104,7 @@ def _checked(name: str, value: Any) -> Any:
                 if need not in _NEEDS:
                     raise unknown("guarantee in `needs`", need, list(_NEEDS))
             return tuple(value)
-        case "colocated" | "connections" | "leases" | "restarts" | "power_loss" | "prints":
+        case _ if name in _SWITCHES:
             fits = isinstance(value, bool)
             wanted = "true or false"
         case "answers":

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import inspect
 import random
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from itertools import count
 from traceback import walk_tb
 from typing import Any
 
@@ -77,6 +79,12 @@ class PlainNode(FreeNode):
         if self._cluster.passes_point():
             self._cluster.disks[self.name] = copied(value)
 
+    def work(self, then: Callable[[], object]) -> None:
+        """Begin work that may take time, such as a write. `then` is called when it has ended."""
+        if not callable(then) or inspect.iscoroutinefunction(then):
+            raise UsageError(f"`work` takes a plain function, not {brief(repr(then))}")
+        self._cluster.begin_work(then)
+
     @classmethod
     def system(cls) -> NodeSystem:
         """The system that runs nodes of this class. Quorate calls this."""
@@ -110,11 +118,19 @@ class PlainCluster:
         self._node_class = node_class
         self.setup = setup
         self._nodes: dict[str, PlainNode] = {}
+        self._work: dict[int, Callable[[], object]] = {}
+        self._work_numbers = count(1)
         self._last_point: int | None = None
         self._outputs = {name: NodeOutput(is_shown=setup.options.prints) for name in setup.nodes}
         self._watchdog = Watchdog()
         self._callers_random = random.getstate()
         random.seed(setup.seed)
+
+    def begin_work(self, then: Callable[[], object]) -> None:
+        """Add a piece of work to the reaction."""
+        number = next(self._work_numbers)
+        self._work[number] = then
+        self.reaction.work += (number,)
 
     def passes_point(self) -> bool:
         """Count a write or a send. False if the node has crashed before it."""
@@ -177,6 +193,8 @@ class PlainCluster:
                 node.request(ClientRequest(event.request, self._answer))
             case EventKind.DISCONNECT:
                 node.disconnected(event.peer)
+            case EventKind.DONE:
+                self._work.pop(event.work)()
 
     def close(self) -> None:
         """See `Cluster`."""

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Hashable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from random import Random
 from typing import Any
 
+from quorate.support.errors import UsageError
 from quorate.support.suggestions import unknown
 
 from ..guarantees import NetworkGuarantee
@@ -33,6 +35,7 @@ Watch = Callable[[RecordedEvent], str | None]
 """Sees each event, and returns the name of a claim that it breaks."""
 
 _STARTING = 200  # timers that a node gets to finish its start, after a crash inside an event
+_MOST_WORK = 10_000  # pieces of work that end within one step
 _UNREPORTED = object()
 
 
@@ -58,12 +61,16 @@ class NodeStatus:
     is_up: bool = False
     has_reported: bool = False
     clock: float = 0
-    timers: dict[str, float] = field(default_factory=dict)
+    timers: dict[Hashable, float] = field(default_factory=dict)
     due: float = math.inf
     """The time of the earliest timer."""
     state: dict[str, Any] = field(default_factory=dict)
     informed: set[str] = field(default_factory=set)
     """The nodes to which it has sent since its last change of state."""
+    work: dict[Hashable, int] = field(default_factory=dict)
+    """The work that is under way, by the key of its timer. Work without one ends in this step."""
+    withheld: dict[str, Any] | None = None
+    """The variables that it has reported since it became busy; None unless it is."""
 
 
 class NodeRun:
@@ -89,6 +96,8 @@ class NodeRun:
         self.sent: list[Envelope] = []
         self.changed: list[str] = []
         """The messages that the last step has sent, and the variables that it has changed."""
+        self.has_left_work = False
+        """True if the last step has begun work that takes time."""
         self.latest: float = 0
         """The latest time that any clock has shown."""
         self.next_request = 1
@@ -134,6 +143,7 @@ class NodeRun:
         """Take a step if it is possible. One without a serial gets the next."""
         self.sent = []
         self.changed = []
+        self.has_left_work = False
         if self.violated is not None or not self._is_possible(step):
             return False
         if (now := self._time_of(step)) is None:
@@ -143,18 +153,23 @@ class NodeRun:
         self._serial = step.serial
         self._highest_serial = max(self._highest_serial, step.serial)
         self.steps.append(step)
+        slow = step.slow if step.slow and step.cut is None and self.options.allows_slow_work else 0
         match step.kind:
             case EventKind.TIMEOUT:
-                self._fire(step.node, step.cut)
+                self._fire(step.node, step.cut, slow)
             case EventKind.DELIVER:
-                self._deliver(step, now)
+                self._deliver(step, now, slow)
             case EventKind.DISCONNECT:
                 self._disconnect(step.node, step.peer)
             case EventKind.CRASH:
                 self._happen(NodeEvent(step.kind, step.node, now, cut=step.cut or CrashPoint(0)))
             case _:
-                event = NodeEvent(step.kind, step.node, now, request=step.request, cut=step.cut)
+                event = NodeEvent(
+                    step.kind, step.node, now, request=step.request, cut=step.cut, slow=slow
+                )
                 self._happen(event)
+        if step.slow and not self.has_left_work:
+            self.steps[-1] = self.steps[-1]._replace(slow=0)
         if step.request is not None:
             self.next_request = step.request.id + 1
             if step.request.action in self.options.once:
@@ -183,6 +198,8 @@ class NodeRun:
                 return status.has_reported and step.request.action not in self._used_up
             case EventKind.CRASH:
                 return status.is_up
+            case EventKind.DONE:
+                return False
 
     def _time_of(self, step: NodeStep) -> float | None:
         """The time of a step on its node's clock; None if something else must come first."""
@@ -220,7 +237,7 @@ class NodeRun:
         origin = step.origin if step.origin in link else next(reversed(link))
         return self.next_in_line(link[origin])
 
-    def _deliver(self, step: NodeStep, now: float) -> None:
+    def _deliver(self, step: NodeStep, now: float, slow: float) -> None:
         envelope = self._envelope(step)
         assert envelope is not None
         if envelope.origin != step.origin:
@@ -234,13 +251,20 @@ class NodeRun:
         if not (step.again and is_datagram and NetworkGuarantee.NO_COPIES not in self.needs):
             del link[envelope.origin]
         if self.nodes[step.node].is_up:
-            event = NodeEvent(step.kind, step.node, now, step.peer, envelope.message, cut=step.cut)
+            event = NodeEvent(
+                step.kind, step.node, now, step.peer, envelope.message, cut=step.cut, slow=slow
+            )
             self._happen(event, envelope.sent_by)
 
-    def _fire(self, node: str, cut: CrashPoint | None) -> None:
-        timers = self.nodes[node].timers
-        timer = min(timers, key=timers.__getitem__)
-        self._happen(NodeEvent(EventKind.TIMEOUT, node, timers.pop(timer), timer=timer, cut=cut))
+    def _fire(self, node: str, cut: CrashPoint | None, slow: float = 0) -> None:
+        status = self.nodes[node]
+        timer: Any = min(status.timers, key=status.timers.__getitem__)
+        now = status.timers.pop(timer)
+        if timer in status.work:
+            work = status.work.pop(timer)
+            self._happen(NodeEvent(EventKind.DONE, node, now, cut=cut, work=work, slow=slow))
+        else:
+            self._happen(NodeEvent(EventKind.TIMEOUT, node, now, timer=timer, cut=cut, slow=slow))
 
     def _disconnect(self, node: str, peer: str) -> None:
         ends = (node, peer), (peer, node)
@@ -265,11 +289,30 @@ class NodeRun:
     def _happen(self, event: NodeEvent, sent_by: int | None = None) -> None:
         if self.violated is not None:
             return
+        self._record(event, sent_by)
+        if self.nodes[event.node].work:
+            self._end_quick_work(event.node)
+
+    def _end_quick_work(self, node: str) -> None:
+        """End the work that takes no time, in the order in which it was begun."""
+        status = self.nodes[node]
+        for _ in range(_MOST_WORK):
+            key = next((key for key in status.work if key not in status.timers), None)
+            if key is None or self.violated is not None:
+                return
+            self._record(NodeEvent(EventKind.DONE, node, status.clock, work=status.work.pop(key)))
+        raise UsageError(f"{node} never rests: each piece of its work begins another")
+
+    def _record(self, event: NodeEvent, sent_by: int | None = None) -> None:
         reaction = self._cluster.handle(event)
+        status = self.nodes[event.node]
+        if reaction.work or status.withheld is not None:
+            reaction = self._with_work(status, event, reaction)
+        if event.slow and not reaction.work:
+            event = event._replace(slow=0)
         recorded = RecordedEvent(event, reaction, sent_by)
         has_died = reaction.panic and not reaction.goes_on
         self.violated = RAISES if has_died else self._watch(recorded)
-        status = self.nodes[event.node]
         status.clock = event.now
         status.is_up = event.cut is None
         self.latest = max(self.latest, event.now)
@@ -280,6 +323,26 @@ class NodeRun:
         self.history.append(recorded)
         if not status.is_up:
             self._after_crash(event)
+
+    def _with_work(self, status: NodeStatus, event: NodeEvent, reaction: Reaction) -> Reaction:
+        """Note the work that a reaction begins, and mark the reaction if the node is busy."""
+        if event.cut is not None:
+            status.work.clear()
+            status.withheld = None
+            return replace(reaction, is_busy=True)
+        durations = Random(event.slow) if event.slow else None
+        for work in reaction.work:
+            key = object()
+            status.work[key] = work
+            if durations is not None:
+                status.timers[key] = event.now + round(event.slow * durations.random(), 3)
+                self.has_left_work = True
+        reported = {**(status.withheld or {}), **(reaction.state or {})}
+        if status.work:
+            status.withheld = reported
+            return replace(reaction, is_busy=True)
+        status.withheld = None
+        return replace(reaction, state=reported) if status.has_reported else reaction
 
     def _note_state(self, status: NodeStatus, reaction: Reaction) -> None:
         if not status.is_up:

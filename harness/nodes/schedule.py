@@ -18,6 +18,9 @@ class NodeStep(NamedTuple):
     `serial` is unique in a run, and stays when other steps are left out. A message from `peer` is
     known by its `origin`: the serial of the step that sent it, and its position among what that
     step sent on this link. With `again`, a copy stays on its way. A DISCONNECT breaks both ends.
+
+    Work that the node begins takes up to `slow` milliseconds, or else ends within the step. Its end
+    counts as a timer, so no step has the kind DONE.
     """
 
     kind: EventKind
@@ -29,6 +32,7 @@ class NodeStep(NamedTuple):
     request: Request | None = None
     cut: CrashPoint | None = None
     serial: int = 0
+    slow: float = 0
 
 
 @dataclass(frozen=True)

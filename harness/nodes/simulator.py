@@ -27,6 +27,8 @@ from .schedule import NodeStep
 from .timing import TIMEOUT
 
 FAULTS = Faults(stale=0.02, partition=0.5, one_way=0.4, crash=0.7, within=0.025)
+SLOW_WORK = "steps with slow work"
+"""The name under which such steps are counted."""
 _DISTURBED_EVERY = 10
 _IDLE = 12 * TIMEOUT  # Faults end after so long without a change of state.
 _PATIENCE = 200 * TIMEOUT
@@ -34,6 +36,9 @@ _PATIENCE_MILLISECONDS = 120_000
 _PATIENCE_STEPS = 40_000
 _ROUTINE = 0.1  # the weight, for a crash inside it, of an event that will hardly change a state
 _LONGEST_JUMP = 200  # timers
+_SLOW_SHARES = (0, 0.2, 0.6, 1)  # of the steps of a run, in which work takes time
+_LONGEST_WORK = (USUAL / 2, 2 * USUAL, 5 * USUAL, TIMEOUT)
+_AIMED_AT_WORK = 0.15
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -110,6 +115,10 @@ class NodeSimulator:
         self._serving = ""
         self._requests = 0
         self._is_settling = False
+        # Slow work has its own chances, so that it does not alter the runs of nodes without any.
+        self._work_random = Random(f"{run.setup.seed} {len(run.steps)}")
+        self._slow_share: float = 0
+        self._longest_work = self._work_random.choice(_LONGEST_WORK) * self._unit
         for name, status in run.nodes.items():
             self._plan_timer(name)
             if not status.is_up:
@@ -119,6 +128,8 @@ class NodeSimulator:
     def disturb(self, steps: int, check: Callable[[], object]) -> None:
         """Take up to so many steps under faults. `check` is called often, and may raise."""
         run = self._run
+        if run.options.allows_slow_work:
+            self._slow_share = self._work_random.choice(_SLOW_SHARES)
         self._adopt_messages(datagrams=12)
         self._plan(self._random.randrange(_DISTURBED_EVERY), self._inject, None)
         end = len(run.steps) + steps
@@ -131,6 +142,7 @@ class NodeSimulator:
         """Go on without faults until the work is done. None if the steps ran out first."""
         run = self._run
         self._is_settling = True
+        self._slow_share = 0
         self._adopt_messages(datagrams=0)
         end = len(run.steps) + _PATIENCE_STEPS
         until = max(_PATIENCE, _PATIENCE_MILLISECONDS / self._unit)
@@ -159,6 +171,8 @@ class NodeSimulator:
         return self._zero[node] + self._now * self._unit
 
     def _step(self, kind: EventKind, node: str, **details: Any) -> NodeStep:
+        if self._slow_share and self._work_random.random() < self._slow_share:
+            details["slow"] = round(self._work_random.uniform(0.5, 1) * self._longest_work, 3)
         return NodeStep(kind, node, self._clock(node), serial=self._run.next_serial, **details)
 
     def _take(self, step: NodeStep) -> bool:
@@ -176,11 +190,14 @@ class NodeSimulator:
             self._aim_at(step.node)
             if self._mix.probed and self._random.random() < self._mix.probed:
                 self._plan(self._now, self._probe, None)
+        if run.has_left_work:
+            self._count(SLOW_WORK)
+            self._aim_at_work(step.node)
         if step.cut is not None and step.kind is not EventKind.CRASH:
             self._count("crashes within an event")
             if self._random.random() < 0.5:
                 self._plan(self._now, self._crash, step.node)
-        return bool(run.changed or run.sent)
+        return bool(run.changed or run.sent or run.has_left_work)
 
     def _count(self, what: str) -> None:
         self._happened[what] += 1
@@ -301,7 +318,7 @@ class NodeSimulator:
             return False
         step = self._step(step.kind, step.node, request=step.request, cut=self._cut(step.node))
         has_effect = self._take(step)
-        if self._run.changed:
+        if self._run.changed or self._run.has_left_work:
             self._requests += 1
             self._serving = step.node
         return has_effect and step.request is not None and step.request.action != READ
@@ -345,6 +362,19 @@ class NodeSimulator:
             self._plan(due, lambda side: self._datagrams.isolate(side, int(due)), {node})
         elif fault == "rival" and self._mix.jumps:
             self._plan(due, self._jump, self._random.choice(self._run.setup.nodes))
+
+    def _aim_at_work(self, node: str) -> None:
+        """Work is short, so requests and crashes are also timed to arrive while it is under way."""
+        random = self._work_random
+        due = self._now + random.random() * self._longest_work / self._unit / 4
+        if self._requests < self._mix.requests and random.random() < _AIMED_AT_WORK:
+            self._plan(due, self._ask_while_busy, node)
+        if self._mix.faults.crash and self._run.sent and random.random() < _AIMED_AT_WORK:
+            self._plan(due, self._crash, node)
+
+    def _ask_while_busy(self, node: str) -> None:
+        if self._run.nodes[node].work:
+            self._hand_over(node)
 
     def _jump(self, node: str) -> None:
         """Let one clock run ahead until its node acts."""

@@ -33,6 +33,7 @@ _REACTION = {
     "timers": dict,
     "answers": list,
     "store": object,
+    "work": list,
     "panic": str,
 }
 _EFFECT = {"to": str, "message": object, "store": object}
@@ -142,6 +143,8 @@ class ProgramCluster:
                 return event.request._asdict()
             case EventKind.DISCONNECT:
                 return {"peer": event.peer}
+            case EventKind.DONE:
+                return {"work": event.work}
         return {}
 
     def _whole(self, event: NodeEvent, answer: bytes) -> Reaction:
@@ -181,6 +184,8 @@ class ProgramCluster:
             reaction.timers = self._timers(timers)
         if answers := answer.get("answers"):
             reaction.answers = [self._client_answer(entry) for entry in answers]
+        if work := answer.get("work"):
+            reaction.work = self._work(work)
         return reaction
 
     def _take_effects(self, event: NodeEvent, effects: list[Any], reaction: Reaction) -> None:
@@ -230,6 +235,12 @@ class ProgramCluster:
             wanted = "a number of milliseconds from 0, or null"
             raise self.channel.wrong_type(f'the timer "{quoted(name)}"', delay, wanted)
         return timers
+
+    def _work(self, numbers: list[Any]) -> tuple[int, ...]:
+        for number in numbers:
+            if type(number) is not int:
+                raise self.channel.wrong_type('an entry of "work"', number, "a whole number")
+        return tuple(numbers)
 
     def _client_answer(self, entry: Any) -> ClientAnswer:
         place = 'an entry of "answers"'

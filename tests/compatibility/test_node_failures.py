@@ -36,7 +36,7 @@ def test_it_is_no_trace_of_the_spec(project):
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"version": 2}, "this Quorate reads no other"),
+        ({"version": 3}, "this Quorate reads no other"),
         ({"seed": "7"}, "nodes, seed"),
         ({"steps": None}, "a list of steps"),
         ({"steps": [{"kind": "jump"}]}, "step 1, kind"),

@@ -67,6 +67,8 @@ def _label(event: NodeEvent, idle: int) -> Label:
             return _at(node, event.request.action, Kind.REQUEST, ", ".join(words))
         case EventKind.DISCONNECT:
             return _at(node, "disconnect", Kind.INTERNAL, f"from {event.peer}")
+        case EventKind.DONE:
+            return _at(node, "done", Kind.INTERNAL, f"work {event.work}")
         case EventKind.CRASH:
             return _at(node, "crash", Kind.CRASH)
         case EventKind.START:
@@ -74,11 +76,13 @@ def _label(event: NodeEvent, idle: int) -> Label:
 
 
 def _effects(recorded: RecordedEvent) -> Iterator[Label]:
-    """The answers of an event, and the panic or the crash that has ended it."""
+    """The answers of an event, the work that it begins, and the panic or crash that ends it."""
     event, reaction, _ = recorded
     for answer in reaction.answers:
         value = "refused" if answer.is_refusal else _text(answer.value)
         yield _at(event.node, "answer", Kind.INTERNAL, f"#{answer.id}, {value}")
+    for work in reaction.work if event.cut is None else ():
+        yield _at(event.node, "begin", Kind.INTERNAL, f"work {work}")
     if reaction.panic:
         yield _at(event.node, "panic", Kind.CRASH)
     elif event.cut is not None and event.kind is not EventKind.CRASH:

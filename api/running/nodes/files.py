@@ -13,7 +13,8 @@ from quorate.traces.itf.untyped import for_display
 from quorate.traces.itf.values import Json, fail
 from quorate.traces.trace import Trace
 
-VERSION = 1
+VERSION = 2
+"""Adds `slow` to the steps. A schedule without slow work is still written as version 1."""
 _LATEST = 1 << 53  # milliseconds
 
 
@@ -37,7 +38,7 @@ def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
         values = {name: for_display(value) for name, value in trace.named(index).items()}
         states.append({"#meta": about} | values)
     nodes = {
-        "version": VERSION,
+        "version": VERSION if any(step.slow for step in saved.schedule.steps) else 1,
         "failure": saved.name,
         "repeats": saved.repeats,
         "seed": saved.schedule.seed,
@@ -63,8 +64,8 @@ def decode_failure(document: ItfDocument) -> SavedFailure:
     where = f"{document.path}: #meta, {OF_NODES}"
     item = object_at(document.meta[OF_NODES], where)
     version = item.get("version")
-    if not is_index(version) or version != VERSION:
-        raise fail(f"{where}, version", f"{VERSION} (this Quorate reads no other)", version)
+    if not is_index(version) or not 1 <= version <= VERSION:
+        raise fail(f"{where}, version", f"1 to {VERSION} (this Quorate reads no other)", version)
     if not (name := text_at(item, "failure", where)):
         raise fail(f"{where}, failure", "the name of what has failed", name)
     if not isinstance(listed := item.get("steps"), list):
@@ -78,25 +79,30 @@ def _step(found: Json, where: str) -> NodeStep:
     item = object_at(found, where)
     for key in item.keys() - NodeStep._fields:
         raise fail(where, f"keys among {', '.join(NodeStep._fields)}", key)
-    kinds = [kind.value for kind in EventKind]
+    kinds = [kind.value for kind in EventKind if kind is not EventKind.DONE]
     if item.get("kind") not in kinds:
         raise fail(f"{where}, kind", f"one of {', '.join(kinds)}", item.get("kind"))
     kind = EventKind(item["kind"])
-    at = item.get("at", 0)
-    if type(at) not in (int, float) or not 0 <= at < _LATEST:
-        raise fail(f"{where}, at", "a number of milliseconds", at)
     cut = _pair(item, "cut", where)
     return NodeStep(
         kind=kind,
         node=text_at(item, "node", where),
-        at=at,
+        at=_milliseconds(item, "at", where),
         peer=text_at(item, "peer", where),
         origin=_pair(item, "origin", where),
         again=_switch(item, "again", where),
         request=_request(item, f"{where}, request") if kind is EventKind.REQUEST else None,
         cut=None if cut is None else CrashPoint(*cut),
         serial=_count(item, "serial", where),
+        slow=_milliseconds(item, "slow", where),
     )
+
+
+def _milliseconds(item: dict[str, Any], key: str, where: str) -> float:
+    number: float = item.get(key, 0)
+    if type(number) not in (int, float) or not 0 <= number < _LATEST:
+        raise fail(f"{where}, {key}", "a number of milliseconds", number)
+    return number
 
 
 def _request(step: dict[str, Any], where: str) -> Request:

@@ -9,6 +9,7 @@ from pathlib import Path
 from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
 from quorate.checkers.code.nodes.tester import NodeTester
 from quorate.checkers.result import INTERRUPTED
+from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
 from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs
@@ -213,7 +214,17 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.ASSUMED_GUARANTEE.of("clocks in step")
     for function in dict.fromkeys(provider.function for provider in reset_in_place):
         yield OmissionKind.OUT_OF_SCOPE.of(f"a fresh database of `{function}` for each run")
+    yield OmissionKind.NODE_RACES.of(_untried_races(result, tester))
     if tester.system.has_files and not options.power_loss:
         yield OmissionKind.NO_POWER_LOSS.of()
     elif tester.system.has_files:
         yield OmissionKind.NO_ZEROS.of("`quorate interleave --fault zeros`")
+
+
+def _untried_races(result: NodeResult, tester: NodeTester) -> str:
+    """The words that follow "races inside a node"."""
+    if result.happened[SLOW_WORK]:
+        return "except while its work takes time"
+    if tester.options.allows_slow_work:
+        return "as no work has taken time"
+    return "as `bounded_delay` is set" if tester.options.slow_work else "as `slow_work` is off"

@@ -8,6 +8,7 @@ from dataclasses import replace
 from quorate.harness.nodes.events import EventKind, RecordedEvent
 from quorate.harness.nodes.run import NodeRun
 from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.simulation.session import LINEARIZABLE
 from quorate.support.limits import Deadline, Limit, LimitReached
 from quorate.support.shrinking import shrink
@@ -72,6 +73,7 @@ def repeated(
     if violation is None and name == LINEARIZABLE:
         violation = tester.judge_answers(run, result, deadline)
     result.runs += 1
+    result.happened.update(SLOW_WORK for step in run.steps if step.slow)
     result.events += len(run.history)
     return violation and failure_of(run, violation, faulty_steps)
 
@@ -129,8 +131,8 @@ class FailureShrinker:
                     self._tried(rest)
 
     def _drop_details(self) -> None:
-        """Try without each copy of a message, and without each crash inside an event."""
+        """Try without each copy of a message, each crash inside an event, and each slow work."""
         for step in self._steps:
-            plain = step._replace(again=False, cut=None)
-            if plain != step:
-                self._tried(tuple(plain if other == step else other for other in self._steps))
+            for plain in (step._replace(again=False, cut=None), step._replace(slow=0)):
+                if plain != step and step in self._steps:
+                    self._tried(tuple(plain if other == step else other for other in self._steps))

@@ -40,6 +40,7 @@ _WORDS = {
     EventKind.TIMEOUT: "time-outs",
     EventKind.REQUEST: "requests",
     EventKind.DISCONNECT: "disconnections",
+    EventKind.DONE: "ends of work",
 }
 
 

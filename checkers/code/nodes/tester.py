@@ -6,7 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, closing, contextmanager
-from functools import cached_property
+from functools import cached_property, partial
 from random import Random
 from typing import TYPE_CHECKING, NamedTuple, Self
 
@@ -25,6 +25,7 @@ from quorate.support.limits import Deadline
 from quorate.traces.trace import stored
 
 from .claims import ClaimMonitor
+from .claims.half_done import HalfDoneStates
 from .clients import Workload
 from .layout import ClusterLayout
 from .results import FailureKind, NodeResult
@@ -71,7 +72,9 @@ class NodeTester:
             semantics = observable(instance)
             self.layout = ClusterLayout(semantics, self.options)
             self.crashing = self.layout.fault_targets(Kind.CRASH)
-            self.monitor = ClaimMonitor(instance, self.layout, self.options)
+            new_monitor = partial(ClaimMonitor, instance, self.layout, self.options)
+            self.monitor = new_monitor()
+            self._half_done = HalfDoneStates(new_monitor)
             self.workload = Workload(semantics, self.layout, self.options, self.monitor.permits)
         except BaseException:
             system.close()
@@ -128,6 +131,7 @@ class NodeTester:
             options=self.options,
         )
         self.monitor.begin()
+        self._half_done.begin()
         with closing(self.system.open(setup)) as cluster:
             run = NodeRun(cluster, setup, watch, longest_delay)
             yield run
@@ -139,8 +143,11 @@ class NodeTester:
     def _see(self, recorded: RecordedEvent) -> str | None:
         if recorded.reaction.panic and RAISES not in self.monitor.muted:
             return RAISES
+        self._half_done.events.append(recorded)
         try:
-            return self.monitor.see(recorded)
+            if self.monitor.see(recorded) is None:
+                return None
+            return self._half_done.first_confirmed(self.monitor.broken)
         except UsageError as error:
             raise self.system.explained(error) from None
 

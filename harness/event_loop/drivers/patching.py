@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from importlib.machinery import ModuleSpec
 from typing import Any
 
-from . import anyio, asyncpg, django, pools, psycopg2, psycopg3, sqlalchemy, uvloop
+from . import anyio, asyncpg, django, grpc, pools, psycopg2, psycopg3, sqlalchemy, uvloop
 from .runs import Changes
 
 _CHANGES: dict[str, Callable[[Any], Changes]] = {
@@ -25,6 +25,10 @@ _CHANGES: dict[str, Callable[[Any], Changes]] = {
     "anyio._backends._asyncio": anyio.changes,
     "asgiref.sync": django.asgiref_changes,
     "uvloop": uvloop.changes,
+    "grpc._channel": grpc.changes,
+    "grpc._server": grpc.changes,
+    "grpc.aio._channel": grpc.changes,
+    "grpc.aio._server": grpc.changes,
 }
 """For a library's module, the function of this package that lists its `Changes`."""
 

@@ -27,6 +27,8 @@ class DriverState:
         self._values: dict[tuple[int, object], tuple[object, Any]] = {}
         self.at_end = ExitStack()
         self.at_end.callback(self._values.clear)
+        self.on_grpc: Callable[[], None] = lambda: None
+        """Is called before a server or a channel of gRPC is made. It raises to prevent that."""
 
     def of(self, owner: object, make: Callable[[], T], part: object = None) -> T:
         """The value for an object, or for a part of it. The first call makes it."""

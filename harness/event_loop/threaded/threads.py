@@ -125,6 +125,8 @@ class ThreadScheduler:
         """Wraps each stretch that a thread runs."""
         self.on_pass: Callable[[], None] = lambda: None
         """Is called again and again while the loop's thread blocks."""
+        self.on_work: Callable[[], None] = lambda: None
+        """Is called as a thread starts, wakes or syncs a file, and around a job. It may stop."""
         self.tracer: Callable[[], Any] | None = None
         """Makes the trace function that lays points at the lines of this thread. Without it, there
         are no points."""
@@ -315,6 +317,7 @@ class ScheduledThread(Contender):
             if not self.threads.ended:
                 self.threads.trace_lines()
                 self._profile()
+                self.threads.on_work()
                 body()
         except BaseException as error:  # noqa: BLE001 - Python would only print it
             hook: Any = threading.excepthook
@@ -705,8 +708,10 @@ def submit(
         try:
             if threads.stepwise is None:  # else the operations on its future are points
                 thread.pause("runs")
+            threads.on_work()
             return None if owner in threads.dropped else function(*args, **options)
         finally:
+            threads.on_work()
             if not threads.ended and threads.stepwise is None:
                 thread.pause("is reported done", acts=False)
             thread.name = ""
@@ -753,6 +758,7 @@ class SimulatedLock:
         while not real.acquire(False):
             if not (blocking and _wait_for(scheduler, self._is_free, deadline - scheduler.now)):
                 return False
+            local.threads.on_work()
         if (service := local.threads.service) is not None:
             service.holders[real] = local.thread
         return True

@@ -111,8 +111,11 @@ class NodeCalls:
             else:
                 sys.stderr.write(f"`request` raised {error!r}\n")
 
-    def state(self) -> Mapping[str, Any] | None:
-        """Read the state in the main thread, wherever that waits. SQLite insists on the thread."""
+    def state(self, *, is_busy: bool) -> Mapping[str, Any] | None:
+        """Read the state in the main thread, wherever that waits. SQLite insists on the thread.
+
+        While the node `is_busy`, its state may be too incomplete to be read.
+        """
         state = None
 
         def read() -> None:
@@ -120,7 +123,7 @@ class NodeCalls:
             try:
                 state = None if self._node is None else reported_state(self._node)
             except BaseException as error:  # noqa: BLE001 - it must not reach the code that waits
-                if not self._is_too_early(error.__cause__):
+                if not (is_busy or self._is_too_early(error.__cause__)):
                     self._fail(error.with_traceback(None))
 
         self._main.errand = read

@@ -47,6 +47,7 @@ from .folders import NodeFolders
 from .imports import PrivateModules
 from .network import ClusterNetwork, HostNetwork
 from .polling import TimeSlices
+from .work import SlowWork
 
 TIMER = "timer"
 """The name of a node's earliest timer, sleep or time-out."""
@@ -67,6 +68,11 @@ def replaced(owner: object, name: str, value: object) -> Iterator[None]:
         yield
     finally:
         setattr(owner, name, before)
+
+
+def _ends_connection(event: NodeEvent) -> bool:
+    is_without_data = event.message is not None and isinstance(event.message.content, str)
+    return is_without_data or event.kind is EventKind.DISCONNECT
 
 
 class NodeLife:
@@ -96,6 +102,9 @@ class NodeLife:
         self._event = NodeEvent(EventKind.START, name, 0)
         self._reaction = Reaction()
         self._mistake: UsageError | None = None
+        self._work = SlowWork()
+        self._has_lost_connection = False
+        """True if a connection has ended in this event, or while work was under way until now."""
         self._is_over = False
         """True once nothing counts that its code still does."""
         chance = random.Random(f"{setup.seed} {name} {restarts}")
@@ -106,7 +115,9 @@ class NodeLife:
         run.scheduler.fault_free = True
         run.threads.patience = hangs.PATIENCE
         run.threads.hook = threading.__excepthook__
+        run.threads.on_work = self._work.take_time
         run.on_error = self._raised
+        run.drivers.on_grpc = self._refuse_grpc
         run.hosts.owner = lambda _: self._host
         run.hosts.on_point = lambda *_: self._pass_point()
         run.databases.watch(is_on=True)
@@ -155,6 +166,9 @@ class NodeLife:
         """Let the node react. Raises UsageError."""
         self._event = event
         reaction = self._reaction = Reaction()
+        self._has_lost_connection &= self._work.is_under_way
+        self._has_lost_connection |= _ends_connection(event)
+        self._work.begin_event(event, reaction)
         crashes = event.cut is not None or event.kind is EventKind.CRASH
         with self._as_process(), self._run.entered(), suppress(RunAborted):
             if event.kind is not EventKind.CRASH:
@@ -208,7 +222,7 @@ class NodeLife:
 
     def _report(self) -> None:
         scheduler = self._run.scheduler
-        self._reaction.state = self._calls.state()
+        self._reaction.state = self._calls.state(is_busy=self._work.is_under_way)
         seconds = scheduler.wake_at - scheduler.began - self._event.now / 1000
         self._reaction.timers[TIMER] = round(seconds * 1000, 3) if seconds < NEVER else None
 
@@ -246,6 +260,17 @@ class NodeLife:
             self._fail(UsageError(f"{what} ({caller()}): keep its files in `self.folder`"))
             raise HostDied
 
+    def _refuse_grpc(self) -> None:
+        """End the test before gRPC opens real sockets. Raises HostDied."""
+        self._fail(
+            UsageError(
+                f"{self._name} uses gRPC ({caller()}), whose sockets, threads and timers are in "
+                "native code that Quorate cannot control\n"
+                "replace the transport in the test, as docs/how-to/replace-grpc.md shows"
+            )
+        )
+        raise HostDied
+
     # -- exceptions --------------------------------------------------------------------------------
 
     def _raised(self, error: BaseException) -> None:
@@ -258,10 +283,7 @@ class NodeLife:
         if any(kind.__name__ in self._setup.options.survives for kind in type(error).__mro__):
             return True
         if isinstance(error, _PARSING_ERRORS):
-            packet = self._event.message
-            is_without_data = packet is not None and isinstance(packet.content, str)
-            is_cut_short = is_without_data or self._event.kind is EventKind.DISCONNECT
-            return is_cut_short or isinstance(error, IncompleteReadError)
+            return self._has_lost_connection or isinstance(error, IncompleteReadError)
         is_closed = isinstance(error, OSError) and error.errno in (errno.ENOTCONN, errno.EBADF)
         return is_closed or isinstance(error, _NETWORK_ERRORS)
 
@@ -295,6 +317,7 @@ class NodeLife:
 
     def _stop(self) -> None:
         self._is_over = True
+        self._work.end()
         self._run.scheduler.end(AbortReason(AbortKind.STUCK, "the node is down"))
 
     def _crash(self) -> None:

@@ -24,6 +24,13 @@ PANICS = {
     "rust": r'eprintln!("a log"); assert!(!granted, "no \"vote\" \\ \u{e9}");',
     "java": r'System.out.println("a log"); assert !granted : "no \"vote\" \\ \u00e9";',
 }
+# A file, the beginning of its start function, and work that fails when it has ended.
+WORK = {
+    "javascript": ("glue.mjs", "constructor(context", 'context.work(() => { throw "written"; });'),
+    "go": ("glue.go", "func start(", 'context.Work(func() { panic("written") })'),
+    "rust": ("src/main.rs", "fn start(", 'context.work(|_| panic!("written"));'),
+    "java": ("Glue.java", "void start(", 'work(() -> { throw new Exception("written"); });'),
+}
 REGISTER_WRITTEN = r"(this\.|self\.|r\.)?register = (value|entry)[^;\n]*"
 
 
@@ -81,6 +88,16 @@ def test_a_panic_is_a_finding(quorate, raft, language):
     assert ran.status == 1
     assert 'no "vote" \\ é' in ran.out
     assert raft.name in ran.out
+
+
+@pytest.mark.parametrize("language", PROGRAMS)
+def test_work_ends_in_a_later_event(quorate, raft, language):
+    name, start, work = WORK[language]
+    glue = Path("specs", name)
+    (line,) = re.findall(rf"{re.escape(start)}.*", glue.read_text())
+    replace(glue, re.escape(line), line + work)
+    ran = quorate("conform", "my-raft", "--runs", 1)
+    assert (ran.status, "written" in ran.out, "done(server1, work 1)" in ran.out) == (1, True, True)
 
 
 @pytest.mark.parametrize("language", [*PROGRAMS, *when_deep("python")])

@@ -8,6 +8,7 @@ import pytest
 from quorate.harness.nodes.events import ClientAnswer, EventKind, NodeEvent, Reaction, Request
 from quorate.harness.programs import Program
 from quorate.support import lifeline
+from quorate.support.errors import UsageError
 from quorate.tests.harness.programs.driving import deliver, opened, puppet, puppet_command, start
 
 FIRST = {"to": "b", "message": "first"}
@@ -153,3 +154,17 @@ def test_the_callers_options_override_the_programs():
     command = puppet_command(hello="answer['options'] = {'tick': 5, 'leases': True, 'skip': None}")
     with Program(command, options={"tick": 7}) as program:
         assert program.options() == {"tick": 7, "leases": True}
+
+
+def test_work_is_begun_by_an_answer_and_ended_by_a_line(echo):
+    cluster = opened(echo)
+    start(cluster)
+    assert deliver(cluster, {"work": [4, 5]}).work == (4, 5)
+    line = cluster.handle(NodeEvent(EventKind.DONE, "a", 3, work=5)).state
+    assert line.items() >= {"type": "done", "node": "a", "now": 3, "work": 5}.items()
+    cluster.close()
+
+
+def test_work_has_numbers():
+    with puppet() as program, pytest.raises(UsageError, match='an entry of "work"'):
+        deliver(opened(program), {"work": ["disk"]})

@@ -130,7 +130,7 @@ class ClaimMonitor:
             self._touched.add(host)
         durable = cluster.shares[host].durable
         if event.kind is EventKind.CRASH or event.cut is not None:
-            is_cut = event.kind is not EventKind.CRASH
+            is_cut = event.kind is not EventKind.CRASH or recorded.reaction.is_busy
             if durable:
                 self._timeline.crash(host, is_cut=is_cut)
                 self._tracker.forget_results()
@@ -138,6 +138,8 @@ class ClaimMonitor:
             if host not in self._crashed:
                 self._crashed.add(host)
                 occurrences += self._crashes[host]
+        elif recorded.reaction.is_busy:
+            cluster.wait_for(host)
         elif recorded.reaction.state is not None:
             cluster.report(host, recorded.reaction.state)
             if not is_step:

@@ -94,6 +94,11 @@ class ClusterShares:
         share.durable = {}
         share.reports = {}
         if is_cut:
+            self.wait_for(host)
+
+    def wait_for(self, host: str) -> None:
+        """Take a host's values as provisional until its next report."""
+        if host not in self._outdated:
             self._outdated.add(host)
             self._assemble_all()
 

@@ -1,5 +1,6 @@
 """`quorate conform` on free nodes: verdicts, doubts, guides and saved failures."""
 
+import json
 import shlex
 import shutil
 from pathlib import Path
@@ -223,3 +224,27 @@ def test_free_nodes_obey_code_time_and_show_what_is_left(project, manual_clock):
     heard = []
     assert api.conform("tally", against="glue.py:Right", progress=heard.append)
     assert "runs: 50% done, 777 s to the time limit; 1 of 2 runs" in map(str, heard)
+
+
+def test_a_race_is_drawn_saved_and_repeated(project):
+    ran = conform(project, "Races", "--runs", 40)
+    assert (ran.status, "begin(server" in ran.out, "done(server" in ran.out) == (1, True, True)
+    (saved,) = Path("quorate-traces").glob("*grows*")
+    assert json.loads(saved.read_text())["#meta"]["nodes"]["version"] == 2
+    assert project("replay", saved, "--against", "glue.py:Races").status == 1
+    assert project("replay", saved, "--against", "glue.py:Right").status == 0
+
+
+@pytest.mark.parametrize(
+    ("code", "option", "words"),
+    [
+        ("Right", "", "as no work has taken time"),
+        ("Races", "", "except while its work takes time"),
+        ("Races", "slow_work = false", "as `slow_work` is off"),
+        ("Races", 'needs = ["bounded_delay"]', "as `bounded_delay` is set"),
+    ],
+)
+def test_untried_races_are_a_limit(project, code, option, words):
+    extend_manifest(option)
+    ran = conform(project, code, "--runs", 6, "--json", "-")
+    assert ("node_races", words) in subjects(ran.json, "limits")

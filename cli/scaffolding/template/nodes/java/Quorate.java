@@ -23,6 +23,11 @@ import java.util.function.Supplier;
 public final class Quorate {
   private Quorate() {}
 
+  /** The code that runs when a piece of work has ended. */
+  public interface Continuation {
+    void run() throws Exception;
+  }
+
   /**
    * One life of a node. Each method finishes its work before it returns.
    *
@@ -36,6 +41,7 @@ public final class Quorate {
     private long now;
     private Random random;
     private Reaction reaction;
+    private final List<Continuation> work = new ArrayList<>();
 
     /** Starts the node with the value that it has last stored, or with null. */
     protected abstract void start(S stored) throws Exception;
@@ -105,6 +111,12 @@ public final class Quorate {
       reaction.timers.put(timer, null);
     }
 
+    /** Begins work that may take time, such as a write. `then` runs when it has ended. */
+    public final void work(Continuation then) {
+      work.add(then);
+      reaction.work.add(work.size());
+    }
+
     /** Tells a client that its request has succeeded. */
     public final void answer(long id, Object value) {
       reaction.answers.add(Json.object("id", id, "value", value));
@@ -146,6 +158,7 @@ public final class Quorate {
     final List<Object> send = new ArrayList<>();
     final Map<String, Long> timers = new LinkedHashMap<>();
     final List<Object> answers = new ArrayList<>();
+    final List<Integer> work = new ArrayList<>();
   }
 
   private static final class Cluster<M, S> {
@@ -173,7 +186,8 @@ public final class Quorate {
             "state", node.state(),
             "send", node.reaction.send,
             "timers", node.reaction.timers,
-            "answers", node.reaction.answers);
+            "answers", node.reaction.answers,
+            "work", node.reaction.work);
       } catch (Exception | AssertionError | StackOverflowError error) {
         var trace = new StringWriter();
         error.printStackTrace(new PrintWriter(trace));
@@ -208,6 +222,7 @@ public final class Quorate {
         case "timeout" -> node.timeout((String) event.get("timer"));
         case "tick" -> node.tick();
         case "disconnect" -> node.disconnected((String) event.get("peer"));
+        case "done" -> node.work.get(((Long) event.get("work")).intValue() - 1).run();
         default -> {}
       }
     }

@@ -33,6 +33,18 @@ class Right(PlainNode):
         return {"count": self.count}
 
 
+class Races(Right):
+    """Two writes that overlap share one buffer."""
+
+    def request(self, request):
+        self.buffer = self.count + 1
+        self.work(self.flush)
+
+    def flush(self):
+        self.keep(self.buffer)
+        self.buffer = 0
+
+
 class Overwrites(Right):
     def receive(self, sender, message):
         self.keep(-1)

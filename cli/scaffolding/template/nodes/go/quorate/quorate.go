@@ -46,6 +46,7 @@ type Context struct {
 	node     Node
 	random   *rand.Rand
 	reaction reaction
+	work     []func()
 }
 
 // Send sends any value that encoding/json can encode.
@@ -66,6 +67,12 @@ func (c *Context) SetTimer(timer string, milliseconds int) {
 // CancelTimer stops a timer.
 func (c *Context) CancelTimer(timer string) {
 	c.reaction.Timers[timer] = nil
+}
+
+// Work begins work that may take time, such as a write. It calls then when that has ended.
+func (c *Context) Work(then func()) {
+	c.work = append(c.work, then)
+	c.reaction.Work = append(c.reaction.Work, len(c.work))
 }
 
 // Answer tells a client that its request has succeeded.
@@ -119,7 +126,7 @@ type event struct {
 	Cluster
 	Request
 	Type, Node, From, Peer, Timer, Folder string
-	Now, Seed                             int64
+	Now, Seed, Work                       int64
 	Message, Stored                       json.RawMessage
 }
 
@@ -128,6 +135,7 @@ type reaction struct {
 	Send    []object `json:"send,omitempty"`
 	Timers  object   `json:"timers,omitempty"`
 	Answers []object `json:"answers,omitempty"`
+	Work    []int    `json:"work,omitempty"`
 	Panic   string   `json:"panic,omitempty"`
 }
 
@@ -176,6 +184,8 @@ func (p *program) react(c *Context, e event) (result reaction) {
 		c.node.(interface{ Tick() }).Tick()
 	case "disconnect":
 		c.node.(interface{ Disconnected(string) }).Disconnected(e.Peer)
+	case "done":
+		c.work[e.Work-1]()
 	}
 	c.reaction.State = c.node.State()
 	return c.reaction

@@ -84,6 +84,13 @@ impl<N: Node> Context<N> {
         self.reaction().timers.insert(timer.into(), None);
     }
 
+    /// Begins work that may take time, such as a write. `then` gets the node when it has ended.
+    pub fn work(&self, then: impl FnOnce(&mut N) + 'static) {
+        let mut work = self.shared.work.borrow_mut();
+        work.push(Some(Box::new(then)));
+        self.reaction().work.push(work.len().into());
+    }
+
     /// Tells a client that its request has succeeded.
     pub fn answer(&self, id: u64, value: impl Into<Json>) {
         let answer = object! { "id": id, "value": value };
@@ -147,13 +154,17 @@ struct Reaction {
     send: Vec<Json>,
     timers: BTreeMap<String, Option<u64>>,
     answers: Vec<Json>,
+    work: Vec<Json>,
 }
+
+type Continuation<N> = Box<dyn FnOnce(&mut N)>;
 
 struct Shared<N: Node> {
     now: Cell<u64>,
     reaction: RefCell<Reaction>,
     messages: RefCell<Vec<N::Message>>,
     stored: RefCell<Vec<N::Stored>>,
+    work: RefCell<Vec<Option<Continuation<N>>>>,
 }
 
 struct Cluster<N: Node> {
@@ -172,6 +183,7 @@ impl<N: Node> Cluster<N> {
                 reaction: RefCell::default(),
                 messages: RefCell::default(),
                 stored: RefCell::default(),
+                work: RefCell::default(),
             }),
         }
     }
@@ -204,6 +216,11 @@ impl<N: Node> Cluster<N> {
             "timeout" => node.timeout(text(&event["timer"])),
             "tick" => node.tick(),
             "disconnect" => node.disconnected(text(&event["peer"])),
+            "done" => {
+                let position = number(&event["work"]) as usize - 1;
+                let then = self.shared.work.borrow_mut()[position].take();
+                then.expect("work that is under way")(node);
+            }
             _ => {}
         }
         let reaction = self.shared.reaction.take();
@@ -212,6 +229,7 @@ impl<N: Node> Cluster<N> {
             "send": reaction.send,
             "timers": reaction.timers,
             "answers": reaction.answers,
+            "work": reaction.work,
         }
     }
 

@@ -1,0 +1,52 @@
+"""Confirms a broken claim on the states that nodes have reported while they were busy.
+
+Those states may be half-done, so the campaign's monitor skips them. But then a history variable can
+miss something, such as a vote that was announced and then replaced by a later one. So a claim
+counts only if it is also broken when no state is skipped.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from quorate.harness.nodes.events import RecordedEvent
+from quorate.support.errors import UsageError
+
+from .monitor import ClaimMonitor
+
+
+class HalfDoneStates:
+    """A second monitor, which only catches up with a run when it is asked."""
+
+    def __init__(self, new_monitor: Callable[[], ClaimMonitor]) -> None:
+        self._new_monitor = new_monitor
+        self.begin()
+
+    @cached_property
+    def _monitor(self) -> ClaimMonitor:
+        return self._new_monitor()
+
+    def begin(self) -> None:
+        """Start a run."""
+        self.events: list[RecordedEvent] = []
+        """The events of the run so far, which the caller adds."""
+        self._seen = 0
+        self._broken: set[str] = set()
+
+    def first_confirmed(self, claims: Sequence[str]) -> str | None:
+        """The first of some claims that is also broken, now or earlier, with all reports."""
+        if not self._seen:
+            if not any(recorded.reaction.is_busy for recorded in self.events):
+                return claims[0]
+            self._monitor.begin()
+        for recorded in self.events[self._seen :]:
+            reaction = replace(recorded.reaction, is_busy=False)
+            try:
+                self._monitor.see(recorded._replace(reaction=reaction))
+            except UsageError:  # A half-done value need not have its type.
+                continue
+            self._broken.update(self._monitor.broken)
+        self._seen = len(self.events)
+        return next((claim for claim in claims if claim in self._broken), None)

@@ -1,0 +1,137 @@
+"""Claims wait for a busy node, and neither its half-done nor its unseen states raise an alarm."""
+
+import pytest
+
+from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, run_campaign
+from quorate.harness.nodes import PlainNode
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.nodes.simulator import SLOW_WORK
+from quorate.harness.simulation.session import LINEARIZABLE
+from quorate.language import Map, Node, Nodes, Set, derives, durable, each, invariant, request
+from quorate.language.cpython_fallback import under_cpython
+from quorate.models.environment import CrashRestart
+from quorate.support.errors import UsageError
+
+
+class Announcements(CrashRestart):
+    replicas: Nodes
+    count: Map[Node, int] = durable(each(0))
+    double: Map[Node, int] = durable(each(0))
+    heard: Map[Node, int] = durable(each(0))
+    counted: Set[int] = durable({0})
+
+    @request
+    def add(self, replica: Node) -> None:
+        self.count[replica] += 1
+        self.double[replica] += 2
+        self.counted.add(self.count[replica])
+
+    @derives("counted")
+    def counts_so_far(self) -> None:
+        for replica in self.replicas:
+            self.counted.add(self.count[replica])
+
+    @invariant
+    def doubled(self) -> bool:
+        return all(self.double[replica] == 2 * self.count[replica] for replica in self.replicas)
+
+    @invariant
+    def heard_what_was_counted(self) -> bool:
+        return all(self.heard[replica] in self.counted for replica in self.replicas)
+
+
+class Counter(PlainNode):
+    """The first replica serves one request at a time, and announces each count that it saves."""
+
+    def start(self):
+        self.count = self.stored or 0
+        self.double = 2 * self.count
+        self.heard = 0
+        self.waiting = []
+
+    def request(self, request):
+        if self.number == 1:
+            self.waiting.append(request)
+            if len(self.waiting) == 1:
+                self.serve()
+
+    def serve(self):
+        self.count += self.waiting[0].action != "read"
+        if "answers_early" in self.flaws:
+            self.waiting[0].answer(self.count)
+        self.work(self.saved)
+
+    def saved(self):
+        self.store(self.count)
+        self.double = 2 * self.count
+        self.send(self.peers[0], self.count)
+        self.waiting.pop(0).answer(self.count)
+        if self.waiting:
+            self.serve()
+
+    def receive(self, sender, count):
+        self.heard = count + 100 * ("mishears" in self.flaws)
+
+    def state(self):
+        return {"count": self.count, "double": self.double, "heard": self.heard}
+
+
+class Racy(Counter):
+    def request(self, request):
+        if self.number == 1:
+            count = self.count + (request.action != "read")
+            self.work(lambda: self.keep(count, request))
+
+    def keep(self, count, request):
+        self.count = count
+        self.double = 2 * count
+        self.store(count)
+        request.answer(count)
+
+
+def attached(node_class, *flaws, **options):
+    instance = under_cpython(Announcements, {"replicas": 2}, (), ())
+    return NodeTester(
+        instance, node_class.system(), NodeOptions(answers="counter", **options), flaws
+    )
+
+
+def test_a_right_node_passes():
+    result = run_campaign(attached(Counter), {}, runs=60)
+    assert not result.failures
+    assert result.coverage.judged == ("doubled", "heard_what_was_counted")
+    assert result.happened[SLOW_WORK] > 60
+    assert result.is_deterministic
+
+
+@pytest.mark.parametrize(
+    ("node_class", "flaw", "name"),
+    [
+        (Racy, "", LINEARIZABLE),
+        (Counter, "answers_early", LINEARIZABLE),
+        (Counter, "mishears", "heard_what_was_counted"),
+    ],
+)
+def test_a_wrong_node_fails_again_in_its_shrunk_run(node_class, flaw, name):
+    tester = attached(node_class, flaw)
+    (failure,) = run_campaign(tester, {}, runs=100, stops_at_first=True).failures
+    assert (failure.name, len(failure.schedule.steps) <= 8) == (name, True)
+    (again,) = repeat_schedule(tester, failure.schedule, name).failures
+    assert again.history == failure.history
+
+
+@pytest.mark.parametrize("options", [{"slow_work": False}, {"needs": ("bounded_delay",)}])
+def test_some_options_keep_work_quick(options):
+    result = run_campaign(attached(Racy, **options), {}, runs=20)
+    assert (result.failures, result.happened[SLOW_WORK]) == ([], 0)
+    assert result.answers
+
+
+def test_work_without_end_gets_a_message():
+    class Restless(Counter):
+        def start(self):
+            super().start()
+            self.work(self.start)
+
+    with pytest.raises(UsageError, match="never rests"):
+        run_campaign(attached(Restless), {}, runs=1)
