@@ -15,25 +15,39 @@ from quorate.checkers.code.nodes.results import NodeResult
 from quorate.harness.nodes.events import Cluster, ClusterSetup, NodeEvent, NodeSystem, Reaction
 from quorate.harness.programs import Program
 from quorate.integrations.go.building import build, obstacle
-from quorate.traces.trace import Trace
+from quorate.traces.trace import Setting, Trace
 
 CAMPAIGNS = {
     "etcd": 1000,
     "etcd -forget-vote": RUNS,
     "etcd -unseeded": 5,
     "etcd -report-next": RUNS,
+    "etcd single_server": 1000,
+    "etcd joint": 1000,
+    "etcd joint -auto-leave": RUNS,
     "hashicorp": RUNS,
     "hashicorp -forget-vote": RUNS,
     "hashicorp -snapshots": RUNS,
 }
-"""The programs with their flags, and their numbers of runs."""
+"""The programs with any method of changing members and their flags, and their numbers of runs."""
+_AT_APPLY: dict[str, Setting] = {
+    "servers": 5,
+    "newcomers": 2,
+    "max_applied": 1,
+    "elects_by_log": False,
+}
 
 
 class CountedProgram(NodeSystem):
-    """A program, with `counts` that show which of its features the runs have used."""
+    """A program with its `model`, and `counts` that show which of its features runs have used."""
 
     def __init__(self, command: str) -> None:
         library, *flags = command.split()
+        self.model = "raft"
+        self.parameters: dict[str, Setting] = {}
+        if flags and not flags[0].startswith("-"):
+            self.model = "raft-membership"
+            self.parameters = _AT_APPLY | {"membership": flags.pop(0)}
         self.counts: Counter[str] = Counter()
         self._program = Program([str(build(library)), *flags])
 
@@ -55,6 +69,7 @@ class _CountedCluster:
         self._cluster = cluster
         self._counts = counts
         self._committed: dict[str, int] = {}
+        self._configurations: set[str] = set()
 
     def handle(self, event: NodeEvent) -> Reaction:
         reaction = self._cluster.handle(event)
@@ -68,8 +83,15 @@ class _CountedCluster:
         if received in ("MsgSnap", "InstallSnapshot"):
             self._counts["snapshots installed"] += dropped > self._committed[event.node]
         self._counts["values read"] += sum(answer.value is not None for answer in reaction.answers)
+        if "configuration_in_use" in state:
+            self._count_configuration(state["configuration_in_use"])
         self._committed[event.node] = max(state["commit_index"], dropped)
         return reaction
+
+    def _count_configuration(self, configuration: list[list[int]]) -> None:
+        if self._configurations and str(configuration) not in self._configurations:
+            self._counts["joint phases" if len(configuration) > 1 else "changes of members"] += 1
+        self._configurations.add(str(configuration))
 
     def close(self) -> None:
         self._cluster.close()
@@ -80,10 +102,12 @@ def _alarms(result: NodeResult) -> str:
     return ", ".join(found) or "no alarm"
 
 
-def print_campaign(command: str, guides: Mapping[str, Trace], runs: int, seed: int) -> None:
-    """Run a campaign up to its first alarm."""
+def print_campaign(command: str, guides: Mapping[str, Trace] | None, runs: int, seed: int) -> None:
+    """Run a campaign up to its first alarm. By default, the model's own traces steer it."""
     program = CountedProgram(command)
-    with tester_of("raft", program) as tester:
+    if guides is None:
+        guides = guides_of(program.model)
+    with tester_of(program.model, program, program.parameters) as tester:
         result = run_campaign(
             tester, guides, seed=seed, runs=runs, stops_at_first=True, shrinks=False
         )
@@ -103,8 +127,9 @@ def print_campaign(command: str, guides: Mapping[str, Trace], runs: int, seed: i
 
 def print_replays(command: str, seed: int) -> None:
     """Replay each stored counterexample."""
-    with tester_of("raft", CountedProgram(command)) as tester:
-        for name, trace in guides_of("raft", searches=False).items():
+    program = CountedProgram(command)
+    with tester_of(program.model, program, program.parameters) as tester:
+        for name, trace in guides_of(program.model, searches=False).items():
             result = replay_trace(tester, name, trace, seed=seed)
             best = result.steered[0]
             print(f"{command}, {name}: {_alarms(result)}, led {best.led} of {best.steps} steps")
@@ -118,14 +143,13 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--replay", action="store_true", help="replay the corpus instead")
     given = parser.parse_args()
-    guides = {} if given.replay else guides_of("raft")
     for command in given.only:
         if reason := obstacle(command.split()[0]):
             print(f"{command}: skipped, since {reason}")
         elif given.replay:
             print_replays(command, given.seed)
         else:
-            print_campaign(command, guides, given.runs or CAMPAIGNS[command], given.seed)
+            print_campaign(command, None, given.runs or CAMPAIGNS[command], given.seed)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-// A register on etcd's Raft, with snapshots, PreVote, CheckQuorum and ReadIndex.
+// A register on etcd's Raft, with snapshots, PreVote, CheckQuorum, ReadIndex and changes of members.
 package main
 
 import (
@@ -21,20 +21,30 @@ import (
 const entriesPerSnapshot = 3
 
 var (
+	autoLeave  = flag.Bool("auto-leave", false, "let the library leave a joint configuration by itself")
 	forgetVote = flag.Bool("forget-vote", false, "do not write the vote to the disk")
 	reportNext = flag.Bool("report-next", false, "report next_index too")
 	unseeded   = flag.Bool("unseeded", false, "leave the library its own random timeouts")
 )
 
-// disk knows the members from the start, so the log needs no entries for them.
+// disk knows the founders from the start, so the log needs no entries for them.
 type disk struct {
 	*raft.MemoryStorage
-	members pb.ConfState
+	founders pb.ConfState
 }
 
 func (d disk) InitialState() (pb.HardState, pb.ConfState, error) {
-	state, _, err := d.MemoryStorage.InitialState()
-	return state, d.members, err
+	state, members, err := d.MemoryStorage.InitialState()
+	if len(members.Voters) == 0 {
+		members = d.founders
+	}
+	return state, members, err
+}
+
+func (d disk) snapshotMembers() pb.ConfState {
+	_, members, err := d.InitialState()
+	lines.Check(err)
+	return members
 }
 
 // write is the content of an entry or a snapshot. A new leader's entry is empty.
@@ -68,15 +78,13 @@ type server struct {
 	node    *raft.RawNode
 	latest  []byte // the last write that was applied
 	applied uint64
+	members pb.ConfState // as of the last entry that was applied
 	reads   []raft.ReadState
 	waiting map[int]bool // the requests whose clients wait here
 }
 
 func newServer(nodes []string, position int) lines.Host {
 	empty := disk{MemoryStorage: raft.NewMemoryStorage()}
-	for other := range nodes {
-		empty.members.Voters = append(empty.members.Voters, uint64(other+1))
-	}
 	return &server{nodes: nodes, id: uint64(position + 1), disk: empty, random: rand.New(rand.NewSource(0))}
 }
 
@@ -89,15 +97,20 @@ func (s *server) Handle(event lines.Event, out *lines.Reaction) {
 		return
 	case "start":
 		s.random.Seed(event.Seed)
+		s.disk.founders = s.founders(event.Parameters)
 		s.start()
 	case "tick":
 		s.node.Tick()
+		s.leaveJoint()
+		s.retireIfRemoved()
 	case "deliver":
 		var received envelope
 		var message pb.Message
 		lines.Check(json.Unmarshal(event.Message, &received))
 		lines.Check(message.Unmarshal(received.Wire))
-		lines.Check(s.node.Step(message))
+		if err := s.node.Step(message); err != raft.ErrStepPeerNotFound { // It was removed.
+			lines.Check(err)
+		}
 	case "request":
 		s.request(event, out)
 	}
@@ -110,6 +123,9 @@ func (s *server) Handle(event lines.Event, out *lines.Reaction) {
 		s.send(ready.Messages, out)
 	}
 	out.State = s.report()
+	if _, changes := event.Parameters["membership"]; changes {
+		s.reportMembers(out.State)
+	}
 }
 
 func (s *server) start() {
@@ -136,6 +152,10 @@ func (s *server) request(event lines.Event, out *lines.Reaction) {
 	s.waiting[event.ID] = true
 	if event.Action == "read" {
 		s.node.ReadIndex([]byte(strconv.Itoa(event.ID)))
+		return
+	}
+	if event.Action != "client_request" {
+		s.change(event, out)
 		return
 	}
 	content := write{Request: event.ID, Value: event.Arguments["value"]}
@@ -170,7 +190,11 @@ func (s *server) send(messages []pb.Message, out *lines.Reaction) {
 func (s *server) apply(ready raft.Ready, out *lines.Reaction) {
 	for _, entry := range ready.CommittedEntries {
 		s.applied = entry.Index
-		if len(entry.Data) > 0 {
+		if entry.Type == pb.EntryConfChangeV2 {
+			change := changeIn(entry)
+			s.members = *s.node.ApplyConfChange(change)
+			s.answer(decode(change.Context).Request, nil, out)
+		} else if len(entry.Data) > 0 {
 			s.latest = entry.Data
 			s.answer(decode(entry.Data).Request, nil, out)
 		}
@@ -192,6 +216,7 @@ func (s *server) answer(request int, value any, out *lines.Reaction) {
 func (s *server) restore(snapshot pb.Snapshot) {
 	s.latest = snapshot.Data
 	s.applied = snapshot.Metadata.Index
+	s.members = s.disk.snapshotMembers()
 }
 
 func (s *server) dropped() uint64 {
@@ -199,10 +224,26 @@ func (s *server) dropped() uint64 {
 }
 
 func (s *server) compact() {
-	if s.applied >= s.dropped()+entriesPerSnapshot {
-		lines.Must(s.disk.CreateSnapshot(s.applied, &s.disk.members, s.latest))
+	if s.applied >= s.dropped()+entriesPerSnapshot || s.snapshotLacksMember() {
+		lines.Must(s.disk.CreateSnapshot(s.applied, &s.members, s.latest))
 		lines.Check(s.disk.Compact(s.applied))
 	}
+}
+
+func (s *server) entries() []pb.Entry {
+	last := lines.Must(s.disk.LastIndex())
+	if last == s.dropped() {
+		return nil
+	}
+	return lines.Must(s.disk.Entries(s.dropped()+1, last+1, math.MaxUint64))
+}
+
+// valueOf returns a client's value, a name for a configuration, or nil for an empty entry.
+func valueOf(entry pb.Entry) any {
+	if entry.Type == pb.EntryConfChangeV2 {
+		return nameOf(entry)
+	}
+	return decode(entry.Data).Value
 }
 
 func (s *server) report() lines.Object {
@@ -212,10 +253,8 @@ func (s *server) report() lines.Object {
 		vote = status.Vote
 	}
 	rest := []lines.Object{}
-	if last := lines.Must(s.disk.LastIndex()); last > s.dropped() {
-		for _, entry := range lines.Must(s.disk.Entries(s.dropped()+1, last+1, math.MaxUint64)) {
-			rest = append(rest, lines.Object{"term": entry.Term, "value": decode(entry.Data).Value})
-		}
+	for _, entry := range s.entries() {
+		rest = append(rest, lines.Object{"term": entry.Term, "value": valueOf(entry)})
 	}
 	lastDropped := lines.Object{"term": lines.Must(s.disk.Term(s.dropped()))}
 	matched := lines.Object{}

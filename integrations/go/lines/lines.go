@@ -14,17 +14,18 @@ type Object = map[string]any
 
 // Event is a line from Quorate. Its Type says which other fields are set.
 type Event struct {
-	Type      string
-	Nodes     []string
-	Seed      int64
-	Stored    json.RawMessage
-	Node      string
-	Now       int64
-	From      string
-	Message   json.RawMessage
-	ID        int
-	Action    string
-	Arguments Object
+	Type       string
+	Nodes      []string
+	Parameters Object // those of the spec, which Serve adds to each event
+	Seed       int64
+	Stored     json.RawMessage
+	Node       string
+	Now        int64
+	From       string
+	Message    json.RawMessage
+	ID         int
+	Action     string
+	Arguments  Object
 }
 
 // Outgoing is a message with its receiver.
@@ -85,6 +86,7 @@ func Serve(in io.Reader, out io.Writer, options Object, newHost NewHost) {
 	decoder := json.NewDecoder(in)
 	encoder := json.NewEncoder(out)
 	hosts := map[string]Host{}
+	var parameters Object
 	for decoder.More() {
 		var event Event
 		Check(decoder.Decode(&event))
@@ -92,11 +94,13 @@ func Serve(in io.Reader, out io.Writer, options Object, newHost NewHost) {
 		case "hello":
 			Check(encoder.Encode(Object{"version": 1, "mode": "nodes", "options": options}))
 		case "reset":
+			parameters = event.Parameters
 			for position, name := range event.Nodes {
 				hosts[name] = newHost(event.Nodes, position)
 			}
 			Check(encoder.Encode(Object{}))
 		default:
+			event.Parameters = parameters
 			Check(encoder.Encode(react(hosts[event.Node], event)))
 		}
 	}

@@ -27,7 +27,7 @@ def require(library):
 def campaign(command, runs, guides=None):
     require(command.split()[0])
     program = CountedProgram(command)
-    with nodes.tester_of("raft", program) as tester:
+    with nodes.tester_of(program.model, program, program.parameters) as tester:
         result = run_campaign(tester, guides or {}, runs=runs, stops_at_first=True, shrinks=False)
     return result, program.counts
 
@@ -47,6 +47,17 @@ def test_correct_glue_raises_no_alarm(library, features):
     assert result.settled
     assert result.answers
     assert {name for name, count in counts.items() if count} == features
+
+
+@pytest.mark.parametrize(
+    ("method", "feature"), [("single_server", "changes of members"), ("joint", "joint phases")]
+)
+def test_changes_that_count_at_apply_raise_no_alarm(method, feature):
+    result, counts = campaign(f"etcd {method}", by_depth(16, 200))
+    assert [failure.name for failure in result.failures] == []
+    assert {"CommittedByQuorum", "UsesLatestConfiguration"} <= set(result.coverage.judged)
+    assert counts[feature]
+    assert counts["values read"]
 
 
 @pytest.mark.parametrize("library", LIBRARIES)
@@ -81,6 +92,7 @@ def test_a_panic_is_answered_and_the_program_goes_on(library):
     ("library", "scenario", "arguments", "last_line"),
     [
         ("etcd", "late_rejection", [], b"match: 3 next: 3\n"),
+        ("etcd", "second_leave", [], b"panic: can't leave a non-joint config\n"),
         *when_deep(
             ("hashicorp", "older_snapshot", ["1"], b"applied: 8 -> 5, caught up: false\n"),
             ("hashicorp", "older_snapshot", ["100"], b"caught up: true\n"),
