@@ -19,11 +19,22 @@ _LONGEST_PATH = 400  # steps; a longer one costs more than a new run
 _CANDIDATES = 8
 
 
-def abstract_state(shares: Sequence[Named]) -> Hashable:
-    """The state of some hosts, without their names and without the sizes of its numbers."""
-    names = sorted({name for share in shares for name in share})
-    columns = [_compared([share.get(name) for share in shares]) for name in names]
-    return frozenset(zip(*columns, strict=True))
+class StateAbstraction:
+    """Abstracts one state after another. Most of their variables are as in the state before."""
+
+    def __init__(self) -> None:
+        self._last: dict[str, tuple[list[Value], list[Hashable]]] = {}
+
+    def of(self, shares: Sequence[Named]) -> Hashable:
+        """The state of some hosts, without their names and without the sizes of its numbers."""
+        columns = []
+        for name in sorted(set[str]().union(*shares)):
+            values = [share.get(name) for share in shares]
+            last = self._last.get(name)
+            if last is None or last[0] != values:
+                last = self._last[name] = values, _compared(values)
+            columns.append(last[1])
+        return frozenset(zip(*columns, strict=True))
 
 
 def _compared(values: Sequence[Value]) -> list[Hashable]:

@@ -19,7 +19,7 @@ from quorate.support.memory import collecting_seldom
 from quorate.traces.trace import Trace
 
 from .claims.compaction import dropped_in
-from .novelty import RareStates, abstract_state
+from .novelty import RareStates, StateAbstraction
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
 from .scenarios import ScenarioRun
@@ -167,11 +167,11 @@ class NodeSearch:
         monitor = self._tester.monitor
         result = self.result
         reached: dict[Hashable, int] = {}
+        abstraction = StateAbstraction()
 
         def note_change() -> None:
-            reached.setdefault(
-                abstract_state([monitor.share(x) for x in run.nodes]), len(run.steps)
-            )
+            shares = [monitor.share(host) for host in run.nodes]
+            reached.setdefault(abstraction.of(shares), len(run.steps))
 
         self._deadline.check()
         with self._tester.running(seed) as run:
