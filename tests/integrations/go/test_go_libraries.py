@@ -94,8 +94,10 @@ def test_a_panic_is_answered_and_the_program_goes_on(library):
         ("etcd", "late_rejection", [], b"match: 3 next: 3\n"),
         ("etcd", "second_leave", [], b"panic: can't leave a non-joint config\n"),
         *when_deep(
-            ("hashicorp", "older_snapshot", ["1"], b"applied: 8 -> 5, caught up: false\n"),
-            ("hashicorp", "older_snapshot", ["100"], b"caught up: true\n"),
+            ("hashicorp", "snapshots", ["older", "1"], b"applied: 8 -> 5, caught up: false\n"),
+            ("hashicorp", "snapshots", ["older", "100"], b"caught up: true\n"),
+            ("hashicorp", "snapshots", ["conflicting", "1"], b"fall: true, caught up: false\n"),
+            ("hashicorp", "snapshots", ["conflicting", "100"], b"fall: false, caught up: true\n"),
         ),
     ],
 )

@@ -1,5 +1,5 @@
 // Three of HashiCorp's servers on the library's own transport and stores, without Quorate.
-// The argument is TrailingLogs. If it is small, a deposed leader goes back and never catches up.
+// The arguments are a scenario and TrailingLogs. If that is small, a deposed leader never catches up.
 package main
 
 import (
@@ -69,9 +69,45 @@ func writeThree(leader server) {
 }
 
 func main() {
-	trailing, err := strconv.ParseUint(os.Args[1], 10, 64)
+	trailing, err := strconv.ParseUint(os.Args[2], 10, 64)
 	check(err)
-	servers := start(trailing)
+	scenarios := map[string]func([]server){"older": olderSnapshot, "conflicting": conflictingSnapshot}
+	scenarios[os.Args[1]](start(trailing))
+}
+
+// conflictingSnapshot sends a deposed leader a snapshot that ends within its uncommitted entries.
+func conflictingSnapshot(servers []server) {
+	first := servers[0]
+	connect(servers[:1])
+	connect(servers[1:])
+	for count := 0; count < 10; count++ {
+		first.Apply([]byte("never committed"), 0)
+	}
+	time.Sleep(20 * time.Second)
+	leader := servers[1]
+	if leader.State() != raft.Leader {
+		leader = servers[2]
+	}
+	writeThree(leader)
+	check(servers[1].Snapshot().Error())
+	check(servers[2].Snapshot().Error())
+	writeThree(leader)
+
+	connect(servers)
+	time.Sleep(time.Minute)
+	stats := first.Stats()
+	number := func(key string) int {
+		value, err := strconv.Atoi(stats[key])
+		check(err)
+		return value
+	}
+	isBehind := number("last_log_index") > number("last_snapshot_index")
+	fall := isBehind && number("last_log_term") < number("last_snapshot_term")
+	fmt.Printf("terms fall: %t, caught up: %t\n", fall, first.AppliedIndex() == leader.AppliedIndex())
+}
+
+// olderSnapshot lets a deposed leader take a snapshot that is newer than its successor's.
+func olderSnapshot(servers []server) {
 	first := servers[0]
 	writeThree(first)
 	check(servers[1].Snapshot().Error())
