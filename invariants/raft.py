@@ -494,6 +494,23 @@ def entries_of_seen_terms(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> 
     )
 
 
+@named("CommittedEntriesStay")
+@for_nodes(only=True, stricter=True)
+@step_property
+def committed_entries_stay(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
+    """A server's committed entries keep their terms, also as the last one in a snapshot (7).
+
+    The latest are compared first, since a wrong snapshot hides those before its last.
+    """
+    known = {s: known_committed(spec, s) for s in spec.servers if spec.up[s] and after.up[s]}
+    return all(
+        _has_entry(after, s, index, spec.log[s][index - 1].term)
+        for index in range(max(known.values(), default=0), 0, -1)
+        for s in known
+        if index <= known[s]
+    )
+
+
 @named("MatchIsStored")
 @for_nodes(only=True, stricter=True)
 @invariant

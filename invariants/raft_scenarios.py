@@ -22,13 +22,16 @@ __all__ = [
     "change_in_a_snapshot",
     "conflicting_snapshot",
     "deposed_leader_is_read",
+    "inherited_entries",
     "lagging_candidate",
     "late_messages",
     "new_leader_is_read",
     "overwritten_requests",
+    "reordered_entries",
     "restart_of_all",
     "snapshot_of_known_entries",
     "snapshot_receiver_leads",
+    "unacknowledged_requests",
 ]
 
 _MOST_WRITES = 16  # to wait for a snapshot
@@ -109,8 +112,7 @@ def conflicting_snapshot(spec: Servers, run: SteeredRun) -> None:
     new = _elect_one(spec, run, spec.servers - {old})
     _write_until_compacted(spec, run, new, beyond=shared + 1)
     snapshot = run.dropped("log", new)
-    for _ in range(snapshot - shared + run.random.randint(1, 3)):
-        run.request(old, "client_request")
+    _request(run, old, times=snapshot - shared + run.random.randint(1, 3))
     run.wait()
     _rejoin(spec, run, old, new)
     run.reach(lambda: run.dropped("log", old) >= snapshot, {new})
@@ -139,12 +141,10 @@ def snapshot_of_known_entries(spec: Servers, run: SteeredRun) -> None:
     others = spec.servers - {leader, follower}
     known = len(spec.log[leader])
     run.hold(spec.servers, {leader})
-    for _ in range(run.random.randint(3, 6)):
-        run.request(leader, "client_request")
+    _request(run, leader, times=run.random.randint(3, 6))
     run.wait()
     run.hold({leader}, spec.servers)
-    for _ in range(run.random.randint(1, 2)):  # These stay uncommitted, behind the snapshot.
-        run.request(leader, "client_request")
+    _request(run, leader, times=run.random.randint(1, 2))  # These stay behind the snapshot.
     run.release({leader}, {follower})
     run.wait()
     run.hold({leader}, {follower})
@@ -193,10 +193,66 @@ def overwritten_requests(spec: Servers, run: SteeredRun) -> None:
     _isolate(spec, run, old)
     new = _elect_one(spec, run, spec.servers - {old})
     _write(spec, run, new)
-    for _ in range(run.random.randint(1, 4)):
-        run.request(old, "client_request")
+    _request(run, old, times=run.random.randint(1, 4))
     _rejoin(spec, run, old, new)
     _read_as_leader(spec, run, old)
+
+
+@named("unacknowledged-requests")
+@scenario()
+def unacknowledged_requests(spec: Servers, run: SteeredRun) -> None:
+    """Clients wait at a deposed leader, while its successor commits their entries."""
+    old = _begin(spec, run)
+    others = spec.servers - {old}
+    run.hold(others, {old})
+    _request(run, old, times=run.random.randint(1, 2))
+    run.wait({old}, timeouts=0.5)
+    run.hold({old}, others)
+    new = _elect_one(spec, run, others)
+    _read(spec, run, new)
+    _write(spec, run, new, times=run.random.choice((0, 4, 6)))
+    run.wait({new}, timeouts=0.5)
+    _rejoin(spec, run, old, new)
+    _read(spec, run, new)
+
+
+@named("reordered-entries")
+@scenario()
+def reordered_entries(spec: Servers, run: SteeredRun) -> None:
+    """A follower gets a message with fewer entries than it has, before any of them is committed."""
+    leader = _begin(spec, run)
+    followers = spec.servers - {leader}
+    run.hold(spec.servers, spec.servers)
+    _request(run, leader, times=run.random.randint(0, 2))
+    run.wait({leader}, timeouts=0.4)
+    run.delay({leader}, followers)
+    _request(run, leader, times=run.random.randint(1, 3))
+    run.wait({leader}, timeouts=0.4)
+    run.release({leader}, followers)
+    run.wait()
+    run.release(spec.servers, spec.servers)
+    _read(spec, run, leader)
+
+
+@named("inherited-entries")
+@scenario()
+def inherited_entries(spec: Servers, run: SteeredRun) -> None:
+    """A follower learns from a new leader that entries of an earlier term are committed."""
+    old = _begin(spec, run)
+    new = _follower(spec, run, old)
+    followers = spec.servers - {old, new}
+    run.hold(spec.servers, {old})
+    _request(run, old, times=run.random.randint(2, 5))
+    run.wait({old}, timeouts=0.4)
+    run.hold({old}, followers)
+    run.release(spec.servers, {old})
+    run.wait({old}, timeouts=0.5)
+    _isolate(spec, run, old)
+    _elect(spec, run, new)
+    run.hold(spec.servers, {new})  # Its own entries stay uncommitted.
+    run.wait(spec.servers - {old}, timeouts=0.5)
+    run.lose(spec.servers, spec.servers)
+    _read(spec, run, new)
 
 
 @named("lagging-candidate")
@@ -426,6 +482,11 @@ def _elect(spec: Servers, run: SteeredRun, server: Node) -> None:
     run.reach(lambda: spec.leads(server), {server})
 
 
+def _request(run: SteeredRun, server: Node, times: int = 1) -> None:
+    for _ in range(times):
+        run.request(server, "client_request")
+
+
 def _write(spec: Servers, run: SteeredRun, leader: Node, times: int = 1) -> None:
     """Have a leader commit requests. The followers may not know of the last commit yet."""
     for _ in range(times):
@@ -438,9 +499,9 @@ def _commit_one(spec: Servers, run: SteeredRun, leader: Node) -> None:
 
     run.wait()
     length = len(spec.log[leader])
-    run.request(leader, "client_request")
+    _request(run, leader)
     if not run.wait({leader}, timeouts=1, until=is_committed):
-        run.request(leader, "client_request")  # A new leader may refuse the first.
+        _request(run, leader)  # A new leader may refuse the first.
         run.reach(is_committed, {leader})
 
 

@@ -20,7 +20,7 @@ __all__ = ["RUNS", "NodeTester", "repeat_schedule", "replay_trace", "run_campaig
 RUNS = 400
 """The default number of runs in a campaign."""
 _ATTEMPTS = 30  # at one trace
-_SCENARIO_EVERY = 4  # runs
+_SCENARIO_EVERY = 3  # runs
 _REPETITIONS = 10  # of a saved failure, on code with its own randomness
 _SEARCH_SHARE = 0.65  # of the time, once there is a failure to shrink
 

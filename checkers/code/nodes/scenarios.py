@@ -41,6 +41,7 @@ class ScenarioRun:
         self._held: set[_Link] = set()
         self._delayed: set[Envelope] = set()
         self._lost: set[Envelope] = set()
+        self._grace = _GRACE * tester.world.timeout
         self._awake_until = dict.fromkeys(run.nodes, 0.0)
 
     def follow(self, scenario: Scenario) -> bool:
@@ -142,8 +143,7 @@ class ScenarioRun:
         if self._run.violated is not None:
             raise _GivenUpError
         if step.kind is not EventKind.TIMEOUT:
-            grace = _GRACE * self._tester.world.timeout
-            self._awake_until[step.node] = self._run.nodes[step.node].clock + grace
+            self._awake_until[step.node] = self._run.nodes[step.node].clock + self._grace
         return is_taken
 
     def _wait(self, clocks: list[str], timeouts: float, until: Callable[[], object]) -> bool:
@@ -167,13 +167,19 @@ class ScenarioRun:
             zero = dict.fromkeys(nodes, run.latest)
         else:
             zero = {host: nodes[host].clock for host in clocks}
+        starts = {host: status.clock for host, status in nodes.items()}
         elapsed = 0.0
         while True:
             if envelope := self._oldest_message():
                 at = zero[envelope.to] + elapsed if envelope.to in zero else 0
                 yield delivery(run.next_in_line(envelope))._replace(at=at)
                 continue
-            awake = [host for host in nodes if nodes[host].due <= self._awake_until[host]]
+            lead = elapsed + 2 * self._grace  # Quick heartbeats would keep a node awake for ever.
+            awake = [
+                host
+                for host, status in nodes.items()
+                if status.due <= min(self._awake_until[host], starts[host] + lead)
+            ]
             if awake and not run.options.is_timed:
                 yield NodeStep(EventKind.TIMEOUT, awake[0])
                 continue

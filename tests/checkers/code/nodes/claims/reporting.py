@@ -15,6 +15,7 @@ FOLLOWER = {"current_term": 1, "role": "follower", "voted_for": None, "log": [],
 EARLY = (
     "LogTermsMonotonic",
     "EntriesOfSeenTerms",
+    "CommittedEntriesStay",
     "MatchIsStored",
     "KeepsLeadersEntries",
     "VotesForUpToDate",
