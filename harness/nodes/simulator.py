@@ -39,6 +39,8 @@ _LONGEST_JUMP = 200  # timers
 _SLOW_SHARES = (0, 0.2, 0.6, 1)  # of the steps of a run, in which work takes time
 _LONGEST_WORK = (USUAL / 2, 2 * USUAL, 5 * USUAL, TIMEOUT)
 _AIMED_AT_WORK = 0.15
+_SLOW_REQUESTS = 0.8  # Requests are few, so they are slow more often than other steps.
+_SECOND_REQUEST = 0.6  # the chance that another one follows while the first waits for its work
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -171,9 +173,13 @@ class NodeSimulator:
         return self._zero[node] + self._now * self._unit
 
     def _step(self, kind: EventKind, node: str, **details: Any) -> NodeStep:
-        if self._slow_share and self._work_random.random() < self._slow_share:
+        if self._slow_share and self._is_slow(kind):
             details["slow"] = round(self._work_random.uniform(0.5, 1) * self._longest_work, 3)
         return NodeStep(kind, node, self._clock(node), serial=self._run.next_serial, **details)
+
+    def _is_slow(self, kind: EventKind) -> bool:
+        least = _SLOW_REQUESTS if kind is EventKind.REQUEST else 0
+        return self._work_random.random() < max(self._slow_share, least)
 
     def _take(self, step: NodeStep) -> bool:
         """Take a step, and plan what follows from it. True if it changes a state or sends."""
@@ -192,7 +198,7 @@ class NodeSimulator:
                 self._plan(self._now, self._probe, None)
         if run.has_left_work:
             self._count(SLOW_WORK)
-            self._aim_at_work(step.node)
+            self._aim_at_work(step)
         if step.cut is not None and step.kind is not EventKind.CRASH:
             self._count("crashes within an event")
             if self._random.random() < 0.5:
@@ -363,14 +369,18 @@ class NodeSimulator:
         elif fault == "rival" and self._mix.jumps:
             self._plan(due, self._jump, self._random.choice(self._run.setup.nodes))
 
-    def _aim_at_work(self, node: str) -> None:
+    def _aim_at_work(self, step: NodeStep) -> None:
         """Work is short, so requests and crashes are also timed to arrive while it is under way."""
         random = self._work_random
         due = self._now + random.random() * self._longest_work / self._unit / 4
-        if self._requests < self._mix.requests and random.random() < _AIMED_AT_WORK:
-            self._plan(due, self._ask_while_busy, node)
+        if step.request is not None and step.request.action != READ:
+            is_asked = random.random() < _SECOND_REQUEST
+        else:
+            is_asked = self._requests < self._mix.requests and random.random() < _AIMED_AT_WORK
+        if is_asked:
+            self._plan(due, self._ask_while_busy, step.node)
         if self._mix.faults.crash and self._run.sent and random.random() < _AIMED_AT_WORK:
-            self._plan(due, self._crash, node)
+            self._plan(due, self._crash, step.node)
 
     def _ask_while_busy(self, node: str) -> None:
         if self._run.nodes[node].work:
