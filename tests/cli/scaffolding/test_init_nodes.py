@@ -64,7 +64,7 @@ def replace_the_readmes_line(code):
     replace(Path("specs", file), rf"\S.*{words}.*", code)
 
 
-@pytest.mark.parametrize("language", ["python", "python-full", *PROGRAMS])
+@pytest.mark.parametrize("language", ["python", *PROGRAMS])
 def test_the_project_passes(quorate, raft):
     replace(Path("specs/manifest.toml"), "runs = 100", by_depth("runs = 6", "runs = 100"))
     with Path("pyproject.toml").open("a") as settings:
@@ -73,7 +73,36 @@ def test_the_project_passes(quorate, raft):
     assert ran.status == 0, ran.out + ran.err
 
 
-@pytest.mark.parametrize("language", [*PROGRAMS, *when_deep("python")])
+@pytest.mark.parametrize("language", ["python-full"])
+def test_the_full_project_passes_with_each_kind_of_change(quorate, raft):
+    for manifest in Path("specs").glob("*manifest.toml"):
+        replace(manifest, "runs = 100", by_depth("runs = 4", "runs = 100"))
+    strict = by_depth("strict = false", "strict = true")  # A few runs miss some witnesses.
+    replace(Path("pyproject.toml"), "strict = true", f"code_time = 86400\n{strict}")
+    ran = quorate("ci")
+    assert ran.status == 0, ran.out + ran.err
+    assert all(name in ran.out for name in ("server", "single", "joint"))
+
+
+@pytest.mark.parametrize("language", ["python-full"])
+@pytest.mark.parametrize(
+    ("against", "pattern", "code", "claim"),
+    [
+        ("joint", r"(?<=for voters in self.configuration)\)", "[:1])", "ByQuorum"),
+        *when_deep(
+            ("single", "if self.commit_index < self.first_own_index", "if False", "AfterOwnCommit"),
+            ("single", r"self._configuration_at\(index\)", "self.configuration", "SnapshotHas"),
+        ),
+    ],
+)
+def test_a_mistake_in_a_change_is_found(quorate, raft, against, pattern, code, claim):
+    replace(raft, pattern, code)
+    ran = quorate("conform", "my-raft-members", "--against", against, "--runs", 100, "--fail-fast")
+    assert ran.status == 1
+    assert claim in ran.out
+
+
+@pytest.mark.parametrize("language", [*PROGRAMS, *when_deep("python", "python-full")])
 def test_the_readmes_mistake_is_found(quorate, raft):
     replace_the_readmes_line("")
     ran = quorate("conform", "my-raft", "--runs", by_depth(20, 100))
