@@ -14,23 +14,24 @@ from quorate.language import Map, Node, Nodes, Seq, Set, SteeredRun, named, scen
 from quorate.models.raft.membership import MembershipMode, RaftMembership
 
 __all__ = [
-    "change_is_overwritten",
-    "split_during_change",
-    "elected_during_change",
-    "leader_is_removed",
-    "snapshot_during_change",
     "change_in_a_snapshot",
+    "change_is_overwritten",
     "conflicting_snapshot",
+    "deposed_during_change",
     "deposed_leader_is_read",
+    "elected_during_change",
     "inherited_entries",
     "lagging_candidate",
     "late_messages",
+    "leader_is_removed",
     "new_leader_is_read",
     "overwritten_requests",
     "reordered_entries",
     "restart_of_all",
+    "snapshot_during_change",
     "snapshot_of_known_entries",
     "snapshot_receiver_leads",
+    "split_during_change",
     "unacknowledged_requests",
 ]
 
@@ -325,14 +326,26 @@ def split_during_change(spec: RaftMembership, run: SteeredRun) -> None:
     run.hold(far, near)
     if run.random.random() < 0.4:
         run.restart(leader)
-    for side in (far, near):
-        run.wait(side, timeouts=3)
-        for server in side:
-            run.request(server, "client_request")
-            run.read(server)
-        run.wait(side, timeouts=1)
+    _serve_apart(spec, run, far)
+    _serve_apart(spec, run, near)
     run.release(spec.servers, spec.servers)
     _read(spec, run, _elect_one(spec, run, spec.servers))
+
+
+@named("deposed-during-change")
+@scenario(when=members_change)
+def deposed_during_change(spec: RaftMembership, run: SteeredRun) -> None:
+    """A leader that reaches only newcomers adds them, while the members elect its successor."""
+    old = _begin(spec, run)
+    far = spec.peers(old)
+    near = spec.servers - far
+    run.hold(near, far)
+    run.hold(far, near)
+    _change(spec, run, old, members=near)
+    run.wait({old}, timeouts=0.5)
+    _write(spec, run, _elect_one(spec, run, far))
+    run.read(old)
+    _serve_apart(spec, run, near)
 
 
 @named("elected-during-change")
@@ -354,17 +367,28 @@ def elected_during_change(spec: RaftMembership, run: SteeredRun) -> None:
 @named("leader-is-removed")
 @scenario(when=members_change)
 def leader_is_removed(spec: RaftMembership, run: SteeredRun) -> None:
-    """A leader removes itself while one follower is cut off, and gets further requests."""
+    """A leader removes itself, and gets further requests while it reaches only one follower."""
     leader = _begin(spec, run)
+    if len(spec.peers(leader)) % 2 == 0:  # With an odd number, the rest can elect a successor.
+        newcomers = list(spec.servers - spec.members(leader))
+        _change(spec, run, leader, members=spec.members(leader) | Set(newcomers[:1]))
+        run.wait({leader}, timeouts=1)
     staying = spec.peers(leader)
-    _isolate(spec, run, _follower(spec, run, leader))
+    near = Set([leader, _follower(spec, run, leader)])
+    far = spec.servers - near
+    run.hold(near, far)
+    run.hold(far, near)
     if spec.membership is MembershipMode.JOINT:
         run.request(leader, "reconfigure", members=staying)
     else:
         run.request(leader, "remove_server", peer=leader)
     run.request(leader, "client_request")
-    run.read(leader)
-    run.wait({leader}, timeouts=1)
+    run.wait({leader}, timeouts=0.5)
+    run.release(near, far)  # The others hear of the change, but their answers stay away.
+    run.wait()
+    run.hold(near, far)
+    _serve_apart(spec, run, far)
+    _serve_apart(spec, run, Set([leader]))
     run.release(spec.servers, spec.servers)
     run.wait(spec.servers, timeouts=3)
     _read(spec, run, leader)
@@ -403,6 +427,15 @@ def change_in_a_snapshot(spec: RaftMembership, run: SteeredRun) -> None:
     _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]))
     _rejoin(spec, run, follower, leader)
     _read_as_leader(spec, run, follower)
+
+
+def _serve_apart(spec: RaftMembership, run: SteeredRun, side: Set[Node]) -> None:
+    """Let one side of a partition elect a leader if it can, and have it read and write."""
+    run.wait(side, timeouts=3, until=lambda: any(spec.leads(server) for server in side))
+    for server in side:
+        run.read(server)
+        run.request(server, "client_request")
+    run.wait(side, timeouts=1)
 
 
 def _change(
