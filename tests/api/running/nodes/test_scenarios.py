@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 
 from quorate.api.running import nodes
+from quorate.api.running.nodes import campaign
+from quorate.api.running.nodes.guides import GuideTraces
 from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.checkers.code.nodes.search import NodeSearch
 from quorate.implementations.raft.nodes import RaftNode
@@ -47,7 +49,7 @@ MISTAKES = {
 
 
 @pytest.fixture
-def template(quorate):
+def template(quorate, monkeypatch):
     """Copies the template with one text replaced, and returns the name of its nodes."""
 
     def patched(old="", new="", file="raft.py"):
@@ -59,6 +61,8 @@ def template(quorate):
         Path("glue.py").write_text(texts["glue.py"].replace("from raft ", f"from {module} "))
         return "glue.py:Server"
 
+    monkeypatch.setattr(campaign, "_guides", lambda *_: GuideTraces())
+    monkeypatch.setattr("quorate.checkers.code.nodes.search._FIRST_SHRINKING", 0)
     return patched
 
 
