@@ -51,6 +51,7 @@ class Raft(asyncio.DatagramProtocol):
         self.file = folder / "state.json"
 
         if self.file.exists():
+            _sync(folder)  # The process may have been killed before its last rename was synced.
             self.saved = json.loads(self.file.read_text())
         else:
             empty = {"index": 0, "term": 0, "register": None, "configuration": [sorted(founders)]}
