@@ -36,10 +36,15 @@ def planted(project: Path, mistake: str | None, folder: Path) -> Path:
     left_out = shutil.ignore_patterns(".*", "__pycache__")
     copy = Path(shutil.copytree(project, folder / project.name, ignore=left_out))
     if mistake is not None:
-        command = ["patch", "-p1", "--fuzz=0", "-i", f"mistakes/{mistake}.patch"]
-        if (ran := programs.run(command, cwd=copy)).returncode or "offset" in ran.stdout:
-            raise ValueError(f"{mistake}.patch does not fit {project}: {ran.stdout}{ran.stderr}")
+        apply_patch(copy / "mistakes" / f"{mistake}.patch", copy)
     return copy
+
+
+def apply_patch(patch: Path, folder: Path) -> None:
+    """Raises ValueError unless the patch fits exactly, so that its numbers of lines are right."""
+    ran = programs.run(["patch", "-p1", "--fuzz=0", "-i", str(patch.absolute())], cwd=folder)
+    if ran.returncode or "offset" in ran.stdout:
+        raise ValueError(f"{patch.name} does not fit {folder.name}: {ran.stdout}{ran.stderr}")
 
 
 def declare_keys(copy: Path) -> None:
