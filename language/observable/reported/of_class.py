@@ -199,7 +199,9 @@ class ReportedClass:
         if is_volatile:
             with self._machine.entered():
                 after_crash = _initial_value(decoder, self._program.initial([name])[name])
-        self.variables[name] = ReportedVariable(value, is_volatile, keys, after_crash)
+        self.variables[name] = ReportedVariable(
+            value, is_volatile, keys, after_crash, is_durable=durability is Durability.DURABLE
+        )
 
     def _add_functions(self) -> None:
         claims = {name: claim.function for name, claim in self._machine.rules.claims.items()}

@@ -45,6 +45,7 @@ class ReportedVariable(NamedTuple):
     keys: tuple[Value, ...]
     after_crash: Value
     """The declared value of a volatile variable, which a start step may have replaced."""
+    is_durable: bool = False
 
 
 class ReportedClaim(NamedTuple):

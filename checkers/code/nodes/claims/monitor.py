@@ -138,7 +138,7 @@ class ClaimMonitor:
             if host not in self._crashed:
                 self._crashed.add(host)
                 occurrences += self._crashes[host]
-        elif recorded.reaction.is_busy:
+        elif recorded.reaction.is_busy and not cluster.shows_disk(host, recorded.reaction.state):
             cluster.wait_for(host)
         elif recorded.reaction.state is not None:
             cluster.report(host, recorded.reaction.state)

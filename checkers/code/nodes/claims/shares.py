@@ -96,6 +96,18 @@ class ClusterShares:
         if is_cut:
             self.wait_for(host)
 
+    def shows_disk(self, host: str, state: object) -> bool:
+        """True if a report gives all durable variables as `NotDurable`, and so is not half-done."""
+        if not isinstance(state, Mapping):
+            return False
+        variables = self._semantics.variables
+        names = variables.keys() & {*state, *self.shares[host].values}
+        reports = [state.get(name) for name in names if variables[name].is_durable]
+        return bool(reports) and all(
+            isinstance(report, NotDurable) or (type(report) is dict and "#not_durable" in report)
+            for report in reports
+        )
+
     def wait_for(self, host: str) -> None:
         """Take a host's values as provisional until its next report."""
         if host not in self._outdated:

@@ -2,9 +2,12 @@
 
 import pytest
 
+from quorate.harness.nodes import NotDurable
+from quorate.harness.nodes.events import EventKind, NodeEvent, Reaction, RecordedEvent
 from quorate.tests.checkers.code.nodes.claims.reporting import FOLLOWER, Reporter, instance_of
 
 AT_APPLY = {"max_applied": 1, "elects_by_log": False}
+DURABLE = ["current_term", "voted_for", "log"]
 FIXED = ["CommittedOnMajority", "CommitsWhatItMay", "MatchMonotonic", "commits_again"]
 
 
@@ -112,6 +115,17 @@ def test_a_server_that_the_code_adds_again_raises_no_alarm():
             assert not cluster.report(host, **log(*history))
         assert not cluster.report(2, commit_index=len(history))
         assert not cluster.report(3, commit_index=2)
+
+
+@pytest.mark.parametrize(("names", "broken"), [(DURABLE, ["QuorumsOverlap"]), (["log"], [])])
+def test_a_busy_node_is_judged_if_it_shows_its_disk(names, broken):
+    cluster = led()
+    disk = {"current_term": 1, "voted_for": 2} | log(None)
+    state = disk | log(None, "1")
+    state |= {name: NotDurable(state[name], disk[name]) for name in names}
+    event = NodeEvent(EventKind.TIMEOUT, "server2", 0)
+    cluster.see(RecordedEvent(event, Reaction(state, is_busy=True)))
+    assert cluster.broken == broken
 
 
 def test_only_the_claims_of_these_parameters_are_listed():
