@@ -1,4 +1,4 @@
-"""A failure of free nodes that version 1 of the format has saved is repeated, and validated."""
+"""A failure of free nodes that any version of the format has saved is repeated, and validated."""
 
 import json
 from pathlib import Path
@@ -29,6 +29,13 @@ def test_the_failure_is_repeated(project, code, status, words):
     assert (ran.status, words in ran.out) == (status, True), ran
 
 
+def test_version_2_repeats_slow_work(project):
+    ran = project(
+        "replay", KEPT.with_name("nodes-version-2.itf.json"), "--against", "glue.py:Races"
+    )
+    assert (ran.status, "reproduced: grows is broken" in ran.out) == (1, True), ran
+
+
 def test_it_is_no_trace_of_the_spec(project):
     assert "this is a run of free nodes" in project("replay", KEPT).err
 
@@ -40,6 +47,7 @@ def test_it_is_no_trace_of_the_spec(project):
         ({"seed": "7"}, "nodes, seed"),
         ({"steps": None}, "a list of steps"),
         ({"steps": [{"kind": "jump"}]}, "step 1, kind"),
+        ({"steps": [{"kind": "timeout", "node": "server1", "slow": -1}]}, "step 1, slow"),
         ({"steps": [{"kind": "request", "node": "server1"}]}, "step 1, request"),
         ({"steps": [{"kind": "crash", "node": "server1", "cut": [1]}]}, "step 1, cut"),
         ({"steps": [{"kind": "crash", "node": "server9"}]}, "no node 'server9'"),

@@ -64,7 +64,7 @@ def decode_failure(document: ItfDocument) -> SavedFailure:
     where = f"{document.path}: #meta, {OF_NODES}"
     item = object_at(document.meta[OF_NODES], where)
     version = item.get("version")
-    if not is_index(version) or not 1 <= version <= VERSION:
+    if not is_index(version) or version not in range(1, VERSION + 1):
         raise fail(f"{where}, version", f"1 to {VERSION} (this Quorate reads no other)", version)
     if not (name := text_at(item, "failure", where)):
         raise fail(f"{where}, failure", "the name of what has failed", name)
