@@ -12,8 +12,6 @@ from quorate.traces.differences import FieldDiff
 from quorate.traces.formatting import show, step_text
 from quorate.traces.trace import KeyedSteps, Setting
 
-_BOOLEANS = frozenset({"True", "False"})
-
 
 @dataclass(frozen=True)
 class ReturningRun:
@@ -70,9 +68,6 @@ class ResultRecord:
     """
 
     answered: set[str] = field(default_factory=set)
-    silent_steps_answer: set[bool] = field(default_factory=set)
-    """For the steps of actions without a result, whether they have returned something."""
-    _right: set[tuple[str, str]] = field(default_factory=set)
     _wrong: dict[str, WrongResult] = field(default_factory=dict)
     _missing: dict[str, WrongResult] = field(default_factory=dict)
 
@@ -87,8 +82,6 @@ class ResultRecord:
         """Take note of the result of a step. Its run is made only if it is the shortest so far."""
         if result is not None:
             self.answered.add(action)
-            if not differences:
-                self._right.add((action, show(result)))
         known = self._missing if result is None else self._wrong
         if differences and (action not in known or length < known[action].length):
             known[action] = WrongResult(run(), length, show(result), differences)
@@ -96,8 +89,6 @@ class ResultRecord:
     def add(self, other: ResultRecord) -> None:
         """Merge another record into this one."""
         self.answered |= other.answered
-        self.silent_steps_answer |= other.silent_steps_answer
-        self._right |= other._right
         for ours, theirs in ((self._wrong, other._wrong), (self._missing, other._missing)):
             for action, wrong in theirs.items():
                 if action not in ours or wrong.length < ours[action].length:
@@ -107,16 +98,6 @@ class ResultRecord:
         """One wrong result for each action that has any, the shortest run first."""
         lost = {name: run for name, run in self._missing.items() if name in self.answered}
         return sorted((lost | self._wrong).values(), key=lambda wrong: wrong.length)
-
-    def is_no_accident(self, wrong: WrongResult) -> bool:
-        """True if the adapter has shown that it passes on the results of this action.
-
-        It returns nothing where the spec does, and the same value is its right result elsewhere.
-        """
-        if wrong.returned in _BOOLEANS and _BOOLEANS.isdisjoint(wrong.differences[0].left):
-            return False  # It has only been right since True equals 1.
-        is_right_elsewhere = (wrong.label.action, wrong.returned) in self._right
-        return is_right_elsewhere and self.silent_steps_answer == {False}
 
     def uncompared(self) -> list[Omission]:
         """A doubt for each action that has a result, and has never returned one."""

@@ -112,8 +112,6 @@ class ResultTrail:
         trail = ResultTrail(results, self.parameters, snapshots, state, label, self, length, found)
         if label.action in results.returning and not results.are_binding:
             record.note(label.action, result, found, length, trail._run)
-        elif not results.are_binding:
-            record.silent_steps_answer.add(result is not None)
         return trail
 
     def _run(self) -> ReturningRun:

@@ -237,14 +237,13 @@ class _Campaign(CampaignWork):
         return OmissionKind.UNRUN_STAGE.each(x.value for x in stages if x in impossible)
 
     def _with_results(self, result: Conformance) -> Conformance:
-        """Add the wrong results that have not ended their runs. Some are only doubts."""
+        """Add the wrong results that have not ended their runs. One fails a strict project."""
         record = self.testers[0].compared.results
         self.omissions += record.uncompared()
         tolerated = list(result.tolerated)
         for wrong in record.wrong():
             group = result_group(wrong, self.testers[0].instance)
-            fails = self.options.strict or record.is_no_accident(wrong)
-            if fails and not (self.finding or result.divergences):
+            if self.options.strict and not (self.finding or result.divergences):
                 self.finding = self._found_in(wrong.run.parameters, group)
             else:
                 tolerated.append(replace(group, doubt=wrong.doubt))

@@ -132,7 +132,6 @@ class Session:
         if label.action == "quote":
             return {quote}
         self.prices[self.key] = self.price + 1
-        return {others}
     def project(self): return {{name: self.price for name in {shown}}}
     def close(self): pass
 
@@ -143,13 +142,9 @@ class Adapter:
 """
 
 
-def shop(
-    quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached"), more="", others=None
-):
+def shop(quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached"), more=""):
     prefix = "async " if control == "SCHEDULED" else ""
-    text = SHOP.format(
-        quote=quote, control=control, prefix=prefix, shown=shown, more=more, others=others
-    )
+    text = SHOP.format(quote=quote, control=control, prefix=prefix, shown=shown, more=more)
     write(Path(), "prices.py", PRICES)
     write(Path(), "shop.py", text)
     write(Path(), "pyproject.toml", f"[tool.quorate]\nstrict = {str(strict).lower()}\n")
@@ -195,22 +190,12 @@ def test_a_wrong_result_is_a_doubt_or_a_failure(quorate, monkeypatch, quote, sta
     monkeypatch.setenv("QUORATE_COUNTS", "runs=24,states=100")
     shop(quote, strict=strict, more=more)
     result, doubts = campaign(["transitions", stage])
-    fails = strict or "None" not in quote
-    assert result.status is (Status.VIOLATED if fails else Status.HOLDS)
-    assert doubts == ([] if fails else [(OmissionKind.WRONG_RESULT, "quote")])
+    assert result.status is (Status.VIOLATED if strict else Status.HOLDS)
+    assert doubts == ([] if strict else [(OmissionKind.WRONG_RESULT, "quote")])
     (trace,) = Path().rglob("*.itf.json")
     assert quorate("replay", trace, "--against", "shop.py:Adapter").status == 1
     shop("self.price", strict=strict, more=more)
     assert api.replay(trace, against="shop.py:Adapter").status is Status.HOLDS
-
-
-@pytest.mark.parametrize(
-    ("quote", "other_steps"), [("'done'", "None"), ("True", "None"), ("7", "None"), ("1", "1")]
-)
-def test_a_result_that_may_be_an_accident_is_only_a_doubt(quorate, quote, other_steps):
-    shop(quote, others=other_steps)
-    result, doubts = campaign(["transitions"])
-    assert (result.status, doubts) == (Status.HOLDS, [(OmissionKind.WRONG_RESULT, "quote")])
 
 
 @pytest.mark.parametrize(
@@ -247,7 +232,7 @@ adapter = "shop:Adapter"
 
 
 def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
-    shop("1", others="1")
+    shop("1")
     write(Path(), "manifest.toml", MANIFEST)
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
