@@ -356,6 +356,17 @@ def _joint_phase_has_ended(spec: RaftMembership) -> bool:
     )
 
 
+@for_nodes(replaces="led_from_outside")
+def _leader_has_removed_itself(spec: RaftMembership) -> bool:
+    """Code may hand over to a successor, and so not step down within its term."""
+    return any(
+        server in spec.elected[spec.current_term[server]]
+        and server not in spec.members(server)
+        and spec.is_settled(server, spec.commit_index[server])
+        for server in spec.servers
+    )
+
+
 @named("elected-while-joint")
 @for_nodes(only=True, when=_is_joint)
 @step_witness

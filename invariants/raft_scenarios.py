@@ -25,6 +25,7 @@ __all__ = [
     "late_messages",
     "leader_is_removed",
     "new_leader_is_read",
+    "one_member_remains",
     "overwritten_requests",
     "reordered_entries",
     "restart_of_all",
@@ -394,6 +395,25 @@ def leader_is_removed(spec: RaftMembership, run: SteeredRun) -> None:
     _read(spec, run, leader)
 
 
+@named("one-member-remains")
+@scenario(when=members_change)
+def one_member_remains(spec: RaftMembership, run: SteeredRun) -> None:
+    """A leader removes all but one follower, and is read after that one has taken over."""
+    old = _begin(spec, run)
+    heir = _follower(spec, run, old)
+    if spec.membership is MembershipMode.JOINT:
+        run.request(old, "reconfigure", members=Set([heir]))
+    else:
+        for leaving in (*(spec.servers - {old, heir}), old):
+            run.wait({old}, timeouts=0.5)
+            run.request(old, "remove_server", peer=leaving)
+    run.reach(lambda: spec.members(heir) == {heir}, {old})
+    _isolate(spec, run, old)
+    _write(spec, run, _elect_one(spec, run, {heir}))
+    run.read(old)
+    _read_as_leader(spec, run, heir)
+
+
 @named("snapshot-during-change")
 @scenario(compacts="log", when=members_change)
 def snapshot_during_change(spec: RaftMembership, run: SteeredRun) -> None:
@@ -472,7 +492,7 @@ def _begin(spec: Servers, run: SteeredRun) -> Node:
 
 def _follower(spec: Servers, run: SteeredRun, leader: Node) -> Node:
     run.reach(lambda: spec.peers(leader), ())
-    return run.random.choice(list(spec.peers(leader)))
+    return run.random.choice([s for s in spec.servers if s in spec.peers(leader)])
 
 
 def _isolate(spec: Servers, run: SteeredRun, server: Node) -> None:

@@ -25,6 +25,7 @@ CAMPAIGNS = {
     "etcd single_server": 1000,
     "etcd joint": 1000,
     "etcd joint -auto-leave": RUNS,
+    "etcd joint -read-removed": RUNS,
     "hashicorp": RUNS,
     "hashicorp -forget-vote": RUNS,
     "hashicorp -snapshots": RUNS,

@@ -21,10 +21,11 @@ import (
 const entriesPerSnapshot = 3
 
 var (
-	autoLeave  = flag.Bool("auto-leave", false, "let the library leave a joint configuration by itself")
-	forgetVote = flag.Bool("forget-vote", false, "do not write the vote to the disk")
-	reportNext = flag.Bool("report-next", false, "report next_index too")
-	unseeded   = flag.Bool("unseeded", false, "leave the library its own random timeouts")
+	autoLeave   = flag.Bool("auto-leave", false, "let the library leave a joint configuration by itself")
+	forgetVote  = flag.Bool("forget-vote", false, "do not write the vote to the disk")
+	readRemoved = flag.Bool("read-removed", false, "let a removed server take reads")
+	reportNext  = flag.Bool("report-next", false, "report next_index too")
+	unseeded    = flag.Bool("unseeded", false, "leave the library its own random timeouts")
 )
 
 // disk knows the founders from the start, so the log needs no entries for them.
@@ -108,6 +109,9 @@ func (s *server) Handle(event lines.Event, out *lines.Reaction) {
 		var message pb.Message
 		lines.Check(json.Unmarshal(event.Message, &received))
 		lines.Check(message.Unmarshal(received.Wire))
+		if message.Type == pb.MsgReadIndex && !s.takesReads() {
+			break
+		}
 		if err := s.node.Step(message); err != raft.ErrStepPeerNotFound { // It was removed.
 			lines.Check(err)
 		}
@@ -151,7 +155,9 @@ func (s *server) start() {
 func (s *server) request(event lines.Event, out *lines.Reaction) {
 	s.waiting[event.ID] = true
 	if event.Action == "read" {
-		s.node.ReadIndex([]byte(strconv.Itoa(event.ID)))
+		if s.takesReads() {
+			s.node.ReadIndex([]byte(strconv.Itoa(event.ID)))
+		}
 		return
 	}
 	if event.Action != "client_request" {

@@ -66,10 +66,19 @@ func (s *server) leaveJoint() {
 	_ = s.node.ProposeConfChange(pb.ConfChangeV2{}) // After a refusal, the next tick tries again.
 }
 
+func (s *server) isMember() bool {
+	return contains(s.members.Voters, s.id) || contains(s.members.VotersOutgoing, s.id)
+}
+
+// takesReads is false after a removal. A removed leader would take the last member for itself, and
+// answer without asking anybody.
+func (s *server) takesReads() bool {
+	return s.isMember() || *readRemoved
+}
+
 // retireIfRemoved ends the rule of a leader that was removed. The library leaves that to its user.
 func (s *server) retireIfRemoved() {
-	isMember := contains(s.members.Voters, s.id) || contains(s.members.VotersOutgoing, s.id)
-	if !isMember && s.node.BasicStatus().RaftState == raft.StateLeader {
+	if !s.isMember() && s.node.BasicStatus().RaftState == raft.StateLeader {
 		s.node.TransferLeader(s.members.Voters[0])
 	}
 }

@@ -92,7 +92,8 @@ def test_a_panic_is_answered_and_the_program_goes_on(library):
     ("library", "scenario", "arguments", "last_line"),
     [
         ("etcd", "late_rejection", [], b"match: 3 next: 3\n"),
-        ("etcd", "second_leave", [], b"panic: can't leave a non-joint config\n"),
+        ("etcd", "changes", ["second-leave"], b"panic: can't leave a non-joint config\n"),
+        ("etcd", "changes", ["removed-reader"], b"committed: 6 read at: 4\n"),
         *when_deep(
             ("hashicorp", "snapshots", ["older", "1"], b"applied: 8 -> 5, caught up: false\n"),
             ("hashicorp", "snapshots", ["older", "100"], b"caught up: true\n"),

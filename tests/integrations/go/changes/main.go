@@ -1,8 +1,9 @@
-// Two of etcd's servers, without Quorate. A leader leaves one joint configuration twice.
+// Two of etcd's servers, without Quorate. The argument names a mistake in a change of members.
 package main
 
 import (
 	"fmt"
+	"os"
 
 	"go.etcd.io/etcd/raft"
 	pb "go.etcd.io/etcd/raft/raftpb"
@@ -53,17 +54,15 @@ func (s server) react(messages []pb.Message) (sent []pb.Message) {
 	return sent
 }
 
-func main() {
-	defer func() { fmt.Println("panic:", recover()) }()
-	leader := start(1)
-	follower := start(2)
-	exchange := func(sent []pb.Message) {
-		for len(sent) > 0 {
-			sent = leader.react(follower.react(sent))
-		}
+func exchange(leader, follower server, sent []pb.Message) {
+	for len(sent) > 0 {
+		sent = leader.react(follower.react(sent))
 	}
-	check(leader.Campaign())
-	exchange(leader.react(nil))
+}
+
+// secondLeave has a leader leave one joint configuration twice.
+func secondLeave(leader, follower server) {
+	defer func() { fmt.Println("panic:", recover()) }()
 	check(leader.ProposeConfChange(pb.ConfChangeV2{
 		Transition: pb.ConfChangeTransitionJointImplicit,
 		Changes:    []pb.ConfChangeSingle{{Type: pb.ConfChangeRemoveNode, NodeID: 3}},
@@ -72,5 +71,28 @@ func main() {
 	check(leader.Propose([]byte("value")))
 	valueStored := follower.react(leader.react(nil))
 	sent := leader.react(changeStored)
-	exchange(append(sent, leader.react(valueStored)...))
+	exchange(leader, follower, append(sent, leader.react(valueStored)...))
+}
+
+// removedReader reads at a removed leader, after the last member has committed a write.
+func removedReader(leader, follower server) {
+	for _, id := range []uint64{3, 1} {
+		removal := pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode, NodeID: id}
+		check(leader.ProposeConfChange(pb.ConfChangeV2{Changes: []pb.ConfChangeSingle{removal}}))
+		exchange(leader, follower, leader.react(nil))
+	}
+	check(follower.Campaign())
+	check(follower.Propose([]byte("value")))
+	follower.react(nil)
+	leader.ReadIndex([]byte("read"))
+	fmt.Println("committed:", follower.Status().Commit, "read at:", leader.Ready().ReadStates[0].Index)
+}
+
+func main() {
+	leader := start(1)
+	follower := start(2)
+	check(leader.Campaign())
+	exchange(leader, follower, leader.react(nil))
+	scenarios := map[string]func(server, server){"second-leave": secondLeave, "removed-reader": removedReader}
+	scenarios[os.Args[1]](leader, follower)
 }
