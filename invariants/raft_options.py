@@ -15,11 +15,11 @@ from quorate.language import (
     for_nodes,
     invariant,
     named,
-    permits,
     recovers,
     step_property,
     step_witness,
 )
+from quorate.language.steering import permits
 from quorate.models.raft.membership import Configuration, MembershipMode
 from quorate.models.raft.spec import ClientCommand
 

@@ -10,7 +10,8 @@ from collections.abc import Collection
 from typing import Any, Protocol
 
 from quorate.invariants.raft_options import members_change
-from quorate.language import Map, Node, Nodes, Seq, Set, SteeredRun, named, scenario
+from quorate.language import Map, Node, Nodes, Seq, Set, named
+from quorate.language.steering import SteeredRun, scenario
 from quorate.models.raft.membership import MembershipMode, RaftMembership
 
 __all__ = [

@@ -7,7 +7,7 @@ from quorate.support.errors import UsageError
 
 from .base.diagnostics import SpecErrors
 from .collections.collections import Bag
-from .declare.code_rules import derives, for_nodes, permits, recovers, scenario
+from .declare.code_rules import derives, for_nodes, recovers
 from .declare.declarations import (
     action,
     always_possible,
@@ -45,7 +45,6 @@ from .declare.declarations import (
     witness,
 )
 from .declare.parts import part
-from .declare.scenarios import SteeredRun
 from .declare.temporal import (
     always_eventually,
     eventually,
@@ -104,8 +103,6 @@ __all__ = [
     "empty",
     "flaw",
     "for_nodes",
-    "scenario",
-    "SteeredRun",
     "from_client",
     "CannotJudge",
     "heal",
@@ -116,7 +113,6 @@ __all__ = [
     "parameter",
     "part",
     "partition",
-    "permits",
     "point",
     "process",
     "record",

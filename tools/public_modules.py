@@ -29,6 +29,7 @@ PUBLIC = {
     ],
     "Specs": [
         PublicModule("language", "the spec language"),
+        PublicModule("language.steering", "scenarios and permitted requests for free nodes"),
         PublicModule("models.environment", "networks, crashes, timers and locks"),
     ],
     "Tests of code": [

@@ -51,7 +51,8 @@ def test_newcomers_join(conform):
 
 def with_rule(text):
     spec = Path("tally.py")
-    spec.write_text(f"from quorate.language import permits\n{spec.read_text()}\n\n{text}\n")
+    header = "from quorate.language.steering import permits"
+    spec.write_text(f"{header}\n{spec.read_text()}\n\n{text}\n")
 
 
 class Counting(PlainNode):

@@ -1,4 +1,4 @@
-"""The means by which a scenario leads free nodes into a situation. Messages are opaque to it."""
+"""The rules that choose what happens to free nodes: scenarios, and the permitted requests."""
 
 from __future__ import annotations
 
@@ -6,7 +6,10 @@ from collections.abc import Callable, Collection
 from random import Random
 from typing import Protocol
 
-from ..values.core import Node
+from .declare.code_rules import permits, scenario
+from .values.core import Node
+
+__all__ = ["SteeredRun", "permits", "scenario"]
 
 
 class SteeredRun(Protocol):
