@@ -13,6 +13,7 @@ import quorate.language
 from quorate.api.catalog import manifest
 from quorate.harness import adapter
 from quorate.harness.nodes.options import NodeOptions
+from quorate.language import steering
 from quorate.support.omissions import OmissionKind, omission_keys
 from quorate.tools.reference_pages import PAGES, renewed
 
@@ -43,7 +44,7 @@ def test_an_outdated_region_is_replaced_and_the_rest_is_kept() -> None:
 
 def test_every_name_of_the_language_is_there_once() -> None:
     listed = entries("language.md")
-    assert sorted(listed) == sorted(quorate.language.__all__)
+    assert sorted(listed) == sorted([*quorate.language.__all__, *steering.__all__])
     assert all(getattr(quorate.language, name).__doc__ for name in listed)
 
 
