@@ -71,7 +71,7 @@ LANGUAGES = {
     "python-full": NodeLanguage(
         raft="raft.py",
         glue="glue.py",
-        others={"members.manifest.toml": "attaches the code to the model `raft-membership`"},
+        others={"members.manifest.toml": "tests changes of members; delete it if yours has none"},
         implementation={"adapter": "glue:Server"},
         toolchain="Python 3.11",
         commands={
