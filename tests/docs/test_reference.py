@@ -44,8 +44,9 @@ def test_an_outdated_region_is_replaced_and_the_rest_is_kept() -> None:
 
 def test_every_name_of_the_language_is_there_once() -> None:
     listed = entries("language.md")
-    assert sorted(listed) == sorted([*quorate.language.__all__, *steering.__all__])
-    assert all(getattr(quorate.language, name).__doc__ for name in listed)
+    modules = {name: module for module in (quorate.language, steering) for name in module.__all__}
+    assert sorted(listed) == sorted(modules)
+    assert all(getattr(modules[name], name).__doc__ for name in listed)
 
 
 def test_every_key_of_a_manifest_is_there() -> None:
