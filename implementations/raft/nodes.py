@@ -150,11 +150,13 @@ class ReconfiguringNode(RaftNode):
     def state(self) -> Mapping[str, Any]:
         """Add the meaning of the entries that are configurations."""
         logged = (configuration for _, configuration in self.core.history.configurations)
-        return {
+        state = {
             **super().state(),
             "logged_configurations": {_name(entry): _parts(entry) for entry in logged},
-            "applied": self.core.last_applied,
         }
+        if self.parameters["max_applied"]:
+            state["applied"] = self.core.last_applied
+        return state
 
 
 def _value(entry: raft.Entry) -> str | None:
