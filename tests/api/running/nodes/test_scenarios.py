@@ -138,3 +138,31 @@ def test_the_headline_says_that_a_claim_is_stricter_than_safety(template, quorat
     glue = template(*KEEPS_CONFLICT)
     output = quorate("conform", "raft", "--against", glue, "--runs", "3").out
     assert "LogTermsMonotonic is broken in the code's own state (stricter than safety)" in output
+
+
+OWN_SCENARIO = """
+from quorate.language.steering import scenario
+
+@scenario({arguments})
+def own(spec, run):
+    run.reach(lambda: {waypoint}, spec.servers)
+"""
+
+
+def with_scenario(project, waypoint, arguments=""):
+    spec = Path("tally.py")
+    spec.write_text(spec.read_text() + OWN_SCENARIO.format(waypoint=waypoint, arguments=arguments))
+    return project("conform", "tally", "--against", "glue.py:Right", "--runs", 3, "--json", "-")
+
+
+@pytest.mark.parametrize(("waypoint", "runs"), [("True", 1), ("False", 0), ("spec.spare[0]", 0)])
+def test_a_scenario_that_is_never_reached_is_named(project, waypoint, runs):
+    ran = with_scenario(project, waypoint)
+    assert (ran.status, ran.json["scenarios"]) == (0, {"own": runs})
+    assert ("unreached_scenario" in {limit["kind"] for limit in ran.json["limits"]}) == (not runs)
+
+
+def test_a_scenario_compacts_a_variable_of_the_spec(project):
+    ran = with_scenario(project, "True", 'compacts="cuont"')
+    assert ran.status == 2
+    assert "unknown variable 'cuont' in the scenario own" in ran.err
