@@ -426,7 +426,8 @@ def snapshot_during_change(spec: RaftMembership, run: SteeredRun) -> None:
         run.request(old, "client_request")
     run.wait()
     run.hold({old}, spec.servers)
-    _change(spec, run, old)
+    fewer = spec.members(old) - {_follower(spec, run, old)}  # These have the earlier entries.
+    _change(spec, run, old, members=fewer)
     run.release(spec.servers, {old})
     run.reach(lambda: run.dropped("log", old) > known, {old})
     _isolate(spec, run, old)
