@@ -129,7 +129,8 @@ def snapshot_receiver_leads(spec: Servers, run: SteeredRun) -> None:
     leader = _begin(spec, run)
     follower = _follower(spec, run, leader)
     _isolate(spec, run, follower)
-    _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]) + 1)
+    lag = run.random.choice((0, 0, 2))  # The snapshot may end at the first entry that it lacks.
+    _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]) + lag)
     _rejoin(spec, run, follower, leader)
     run.reach(lambda: run.dropped("log", follower), {leader})
     _read_as_leader(spec, run, follower)
