@@ -27,8 +27,8 @@ _CHANGES: dict[str, Callable[[Any], Changes]] = {
     "uvloop": uvloop.changes,
     "grpc._channel": grpc.changes,
     "grpc._server": grpc.changes,
-    "grpc.aio._channel": grpc.changes,
-    "grpc.aio._server": grpc.changes,
+    "grpc.aio._channel": grpc.aio_changes,
+    "grpc.aio._server": grpc.aio_changes,
 }
 """For a library's module, the function of this package that lists its `Changes`."""
 

@@ -28,7 +28,7 @@ class DriverState:
         self.at_end = ExitStack()
         self.at_end.callback(self._values.clear)
         self.on_grpc: Callable[[], None] = lambda: None
-        """Is called before a server or a channel of gRPC is made. It raises to prevent that."""
+        """Is called before gRPC opens a socket or starts a thread. It raises to prevent that."""
 
     def of(self, owner: object, make: Callable[[], T], part: object = None) -> T:
         """The value for an object, or for a part of it. The first call makes it."""

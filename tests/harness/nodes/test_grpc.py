@@ -41,12 +41,30 @@ class Shouter(SocketNode):
     "use",
     [
         lambda _: grpc.aio.server(),
-        lambda _: grpc.server(None),
+        lambda _: grpc.server(None).start(),
         lambda node: grpc.aio.insecure_channel("{}:{}".format(*node.address)),
-        lambda node: grpc.insecure_channel("{}:{}".format(*node.address)),
     ],
 )
 def test_the_message_names_grpc_and_the_line(use):
+    assert_refused(use)
+
+
+@pytest.mark.parametrize("method", ["__call__", "with_call", "future"])
+def test_a_channel_from_the_time_of_import_is_refused_at_its_first_call(method, tmp_path):
+    with grpc.insecure_channel(f"unix:{tmp_path}/socket") as channel:
+        shout = channel.unary_unary("/Shouter/Shout")
+        assert_refused(lambda _: getattr(shout, method)(b"", timeout=1))
+
+
+def test_a_blocking_channel_that_is_never_used_does_no_harm(tmp_path):
+    def start(_):
+        grpc.insecure_channel(f"unix:{tmp_path}/socket").close()
+
+    with driven(type("Idle", (Shouter,), {"start": start})) as cluster:
+        assert not cluster.panics
+
+
+def assert_refused(use):
     node_class = type("Native", (Shouter,), {"start": use})
     message = r"a uses gRPC \(.*test_grpc.py:\d+\).*\n.*replace-grpc"
     with pytest.raises(UsageError, match=message), driven(node_class):
