@@ -517,8 +517,13 @@ def committed_entries_stay(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) ->
 def match_is_stored(spec: Raft) -> bool:
     """A follower has its leader's entries up to matchIndex, also after a crash (Figure 2).
 
-    Only the leader of a later term can take them away.
+    Only the leader of a later term can take them away. A crash may then keep that leader's entries
+    and lose its term, since the two can be written in either order.
     """
+
+    def may_be_overwritten(leader: Node) -> bool:
+        later = (won for term, won in spec.elected.items() if term > spec.current_term[leader])
+        return spec.crashes > 0 and any(later)
 
     def is_stored(leader: Node, server: Node) -> bool:
         index = spec.match_index[leader][server]
@@ -528,7 +533,7 @@ def match_is_stored(spec: Raft) -> bool:
         )
 
     return all(
-        is_stored(leader, s) or s not in spec.peers(leader)
+        is_stored(leader, s) or s not in spec.peers(leader) or may_be_overwritten(leader)
         for leader in spec.servers
         if spec.leads(leader)
         for s in spec.servers

@@ -52,6 +52,20 @@ def test_only_saved_entries_are_acknowledged(match, broken):
     assert cluster.crash(3) == broken
 
 
+def test_a_crash_may_keep_the_entries_of_a_later_leader_and_lose_its_term():
+    cluster = Reporter(instance_of("raft", servers=5, values=1))
+    cluster.all_report(**FOLLOWER | {"voted_for": 1, "match_index": {}})
+    assert not cluster.report(1, role="leader", log=[A])
+    assert not cluster.report(2, log=[A])
+    assert not cluster.report(1, match_index={2: 1}, next_index={2: 2})
+    for host in (3, 4, 5):
+        assert not cluster.report(host, current_term=2, voted_for=3)
+    assert not cluster.report(3, role="leader", log=[C])
+    unsaved = {"current_term": NotDurable(2, 1), "voted_for": NotDurable(None, 1)}
+    assert not cluster.report(2, log=[C], **unsaved)
+    assert not cluster.crash(2)
+
+
 @pytest.mark.parametrize(("log", "broken"), [([A], []), ([], ["VotesForUpToDate"])])
 def test_a_vote_needs_an_up_to_date_log(log, broken):
     cluster = raft(early=True)
