@@ -245,6 +245,7 @@ class RaftSnapshots(Raft):
 
     # Lemmas. The promises are in invariants/raft_options.py.
 
+    @for_nodes(stricter=True)
     @invariant
     def snapshot_is_committed(self) -> bool:
         """A snapshot describes committed entries only (7)."""
