@@ -12,6 +12,17 @@ from quorate.support.suggestions import brief, unknown
 from ..guarantees import NetworkGuarantee
 
 ANSWERS = ("register", "counter", "spec")
+_LISTS = (
+    "hosts",
+    "others",
+    "requests",
+    "once",
+    "administrative",
+    "fresh",
+    "skip",
+    "reimport",
+    "survives",
+)
 _SWITCHES = ("colocated", "connections", "leases", "restarts", "power_loss", "slow_work", "prints")
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
 
@@ -95,9 +106,7 @@ OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
 
 def _checked(name: str, value: Any) -> Any:
     match name:
-        case "hosts" | "others" | "requests" | "once" | "fresh" | "skip" | "reimport" | "survives":
-            return _names(name, value)
-        case "administrative":
+        case _ if name in _LISTS:
             return _names(name, value)
         case "needs":
             for need in _names(name, value):
