@@ -26,7 +26,7 @@ from .declarations import InitialValue
 from .members import own_code
 from .records import field_default
 
-_RULES = "derives", "permits", "recovers"
+_RULES = "derives", "permits", "recovers", "scenario"
 _PROSE = frozenset({
     "print", "flaw", "between", "at_most", "named", "always_possible", "TypeVar", "NewType",
     "eventually", "always_eventually", "eventually_always", "leads_to", "weak_fairness",
@@ -147,7 +147,7 @@ def _written(node: ast.AST, annotation: bool = False) -> Iterator[str]:
             return
         case ast.If(ast.Compare(ast.Name("__name__"))) | ast.Assign([ast.Name("__all__")]):
             return
-        case ast.FunctionDef(decorator_list=[ast.Call(func=rule) | rule]) if (
+        case ast.FunctionDef(decorator_list=[*_, ast.Call(func=rule) | rule]) if (
             _last_name(rule) in _RULES
         ):
             return

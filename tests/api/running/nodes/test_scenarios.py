@@ -5,14 +5,18 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.registry import find
 from quorate.api.running import nodes
+from quorate.api.running.instances import under_python
 from quorate.api.running.nodes import campaign
 from quorate.api.running.nodes.guides import GuideTraces
 from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.checkers.code.nodes.search import NodeSearch
 from quorate.implementations.raft.nodes import RaftNode
+from quorate.language.declare.strings import named_strings
 from quorate.support.installation import ROOT
 from quorate.support.limits import NO_DEADLINE
+from quorate.tests.api.running.nodes.conftest import extend_manifest
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 TEMPLATE = ROOT / "cli/scaffolding/template/nodes/python-full"
@@ -149,10 +153,10 @@ def own(spec, run):
 """
 
 
-def with_scenario(project, waypoint, arguments=""):
+def with_scenario(project, waypoint, arguments="", runs=3):
     spec = Path("tally.py")
     spec.write_text(spec.read_text() + OWN_SCENARIO.format(waypoint=waypoint, arguments=arguments))
-    return project("conform", "tally", "--against", "glue.py:Right", "--runs", 3, "--json", "-")
+    return project("conform", "tally", "--against", "glue.py:Right", "--runs", runs, "--json", "-")
 
 
 @pytest.mark.parametrize(("waypoint", "runs"), [("True", 1), ("False", 0), ("spec.spare[0]", 0)])
@@ -160,6 +164,18 @@ def test_a_scenario_that_is_never_reached_is_named(project, waypoint, runs):
     ran = with_scenario(project, waypoint)
     assert (ran.status, ran.json["scenarios"]) == (0, {"own": runs})
     assert ("unreached_scenario" in {limit["kind"] for limit in ran.json["limits"]}) == (not runs)
+
+
+def test_a_scenario_may_apply_to_only_one_of_the_clusters(project):
+    project("check", "tally", "--flaw", "expires", "--set", "servers=3", "--trace-dir", "kept")
+    extend_manifest('traces = ["kept"]')
+    ran = with_scenario(project, "True", "when=lambda spec: len(spec.servers) == 2", runs=10)
+    assert (ran.status, ran.json["scenarios"]) == (0, {"own": 2})
+
+
+def test_the_strings_of_a_scenario_are_no_values_of_the_spec(project):
+    with_scenario(project, '"of a scenario"')
+    assert "of a scenario" not in named_strings(under_python(find("tally"), {}, ()).spec)
 
 
 def test_a_scenario_compacts_a_variable_of_the_spec(project):
