@@ -116,7 +116,7 @@ def run(
 
 
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
-    """The guides. Every second run is steered, so a short campaign needs few."""
+    """The guides. At most every second run follows one, so a short campaign needs few."""
     limit = Deadline(deadline.remaining * _GUIDE_SHARE)
     guides = stored_guides(plan.named, plan.model, limit, most=runs // 2)
     if len(guides.traces) < runs // 2:
@@ -134,7 +134,7 @@ def _parts(plan: ClusterPlan, guides: Mapping[str, Trace], runs: int) -> list[_C
     others = [
         _CampaignPart(dict(sizes), traces, for_each * len(traces))
         for sizes, traces in groups.items()
-        if for_each > 1  # Every second run is steered.
+        if for_each > 1  # At most every second run follows a trace.
     ]
     fitting = {name: trace for name, trace in guides.items() if plan.has_room_for(trace)}
     return [_CampaignPart({}, fitting, runs - sum(part.runs for part in others)), *others]
@@ -172,7 +172,7 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
 
 
 def _left_out(guides: GuideTraces, result: NodeResult, asked: ConformRequest) -> Iterator[Omission]:
-    used = {trace.name for trace in result.steered if trace.attempts}
+    used = {trace.name for trace in result.steered if trace.has_steered}
     unused = [name for name in (*guides.traces, *guides.missing) if name not in used]
     if len(unused) > _NAMED + 1:
         unused[_NAMED:] = [f"{len(unused) - _NAMED} more"]

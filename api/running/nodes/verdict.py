@@ -125,7 +125,7 @@ def _tried(result: NodeResult, sizes: list[int]) -> str:
     told = f"{counted(result.runs, 'run')} of {nodes}, with {counted(result.events, 'event')}"
     if result.answers:
         told += f" and {counted(result.answers, 'answer')}"
-    if guides := len({trace.name for trace in result.steered if trace.attempts}):
+    if guides := len({trace.name for trace in result.steered if trace.has_steered}):
         told += f", steered by {counted(guides, 'trace')}"
     return told
 

@@ -88,6 +88,11 @@ class SteeredTrace:
     obstacle: str = ""
     """The first step that the code has not followed, and the way in which its state differs."""
 
+    @property
+    def has_steered(self) -> bool:
+        """False if the trace was never tried, or if the code has not followed its first step."""
+        return self.led > 0 or self.is_reproduced
+
 
 @dataclass
 class NodeResult:
