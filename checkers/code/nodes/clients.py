@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from random import Random
 from typing import Any, NamedTuple
@@ -133,14 +134,20 @@ class Workload:
         return {place: host, **request.arguments} if place else dict(request.arguments)
 
     def step(self, run: NodeRun, host: str, action: str, values: Mapping[str, Value]) -> NodeStep:
-        """A certain request. A member of a `fresh` set is replaced by a new one."""
-        number = run.next_request
+        """A certain request. Each member of a `fresh` set is replaced by a new one.
+
+        A request with several of them skips some numbers, so that no later one has the same.
+        """
+        taken: Counter[str] = Counter()
         arguments = {}
         for name in self._domains[action]:
             value = values[name]
             if isinstance(value, Node) and value.sort.name in self._options.fresh:
-                value = type(value)(value.sort, number - 1)
+                index = run.next_request - 1 + taken[value.sort.name]
+                taken[value.sort.name] += 1
+                value = type(value)(value.sort, index)
             arguments[name] = as_argument(value)
+        number = run.next_request - 1 + max(taken.values(), default=1)
         return NodeStep(EventKind.REQUEST, host, request=Request(number, action, arguments))
 
     def history(self, recorded: Iterable[RecordedEvent]) -> ClientEvents:

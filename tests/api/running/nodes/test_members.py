@@ -2,6 +2,7 @@
 
 import shutil
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -47,6 +48,34 @@ def test_newcomers_join(conform):
     assert "overtaken" in ran.json["judged"]
     forbidden = [x["subject"] for x in ran.json["limits"] if x["kind"] == "forbidden_request"]
     assert forbidden == ["reconfigure"]
+    assert any(trace["attempts"] for trace in ran.json["steered"])
+    assert not any(trace["led"] for trace in ran.json["steered"])  # They begin at the newcomer.
+    assert "steered by" not in ran.json["reason"]
+
+
+class Silent(PlainNode):
+    def start(self):
+        pass
+
+    def request(self, request):
+        pass
+
+    def receive(self, sender, message):
+        pass
+
+    def state(self):
+        return {"log": [], "logged_configurations": {}}
+
+
+def test_a_joint_change_has_a_name_for_each_of_its_entries():
+    with nodes.tester_of("raft-membership", Silent, {"membership": "joint"}) as tester:
+        server = next(iter(tester.layout.host_of))
+        with tester.running(0) as run:
+            for action in ("client_request", "reconfigure", "client_request"):
+                assert run.take(tester.workload.any_step(run, Random(0), server.name, action, {}))
+    arguments = [step.request.arguments for step in run.steps if step.request]
+    names = [given[key] for given in arguments for key in ("value", "joint", "new") if key in given]
+    assert len(set(names)) == len(names) == 4
 
 
 def with_rule(text):
