@@ -47,6 +47,8 @@ class Servers(Protocol):
     current_term: Map[Node, int]
     log: Map[Node, Seq[Any]]
     commit_index: Map[Node, int]
+    next_index: Map[Node, Map[Node, int]]
+    crashes: int
 
     def leads(self, server: Node) -> bool:
         """The server considers itself the leader of its term."""
@@ -93,11 +95,13 @@ def new_leader_is_read(spec: Servers, run: SteeredRun) -> None:
     if run.random.random() < 0.7:  # It will answer the new leader, but reject its entries.
         _isolate(spec, run, _follower(spec, run, old))
     _write(spec, run, old)
+    committed = spec.commit_index[old]
     _isolate(spec, run, old)
     run.lose(others, others)
     new = _elect_one(spec, run, others)
     if run.random.random() < 0.5:
         run.lose({new}, others)
+    run.expect(lambda: spec.commit_index[new] < committed)
     run.read(new)
     run.wait({new}, timeouts=1)
 
@@ -117,6 +121,7 @@ def conflicting_snapshot(spec: Servers, run: SteeredRun) -> None:
     snapshot = run.dropped("log", new)
     _request(run, old, times=snapshot - shared + run.random.randint(1, 3))
     run.wait()
+    run.expect(lambda: len(spec.log[old]) > snapshot)
     _rejoin(spec, run, old, new)
     run.reach(lambda: run.dropped("log", old) >= snapshot, {new})
     _read_as_leader(spec, run, old)
@@ -157,6 +162,8 @@ def snapshot_of_known_entries(spec: Servers, run: SteeredRun) -> None:
     if run.dropped("log", leader) <= known:
         run.release({leader}, others)
         _write_until_compacted(spec, run, leader, beyond=known)
+    snapshot = run.dropped("log", leader)
+    run.expect(lambda: spec.next_index[leader][follower] <= snapshot <= len(spec.log[follower]))
     run.lose({leader}, {follower})
     run.reach(lambda: run.dropped("log", follower) > known, {leader})
     run.release(spec.servers, spec.servers)
@@ -197,6 +204,7 @@ def overwritten_requests(spec: Servers, run: SteeredRun) -> None:
     _isolate(spec, run, old)
     new = _elect_one(spec, run, spec.servers - {old})
     _write(spec, run, new)
+    run.expect(lambda: spec.leads(old))
     _request(run, old, times=run.random.randint(1, 4))
     _rejoin(spec, run, old, new)
     _read_as_leader(spec, run, old)
@@ -213,6 +221,7 @@ def unacknowledged_requests(spec: Servers, run: SteeredRun) -> None:
     run.wait({old}, timeouts=0.5)
     run.hold({old}, others)
     new = _elect_one(spec, run, others)
+    run.expect(lambda: spec.commit_index[old] < len(spec.log[old]) <= len(spec.log[new]))
     _read(spec, run, new)
     _write(spec, run, new, times=run.random.choice((0, 4, 6)))
     run.wait({new}, timeouts=0.5)
@@ -230,8 +239,10 @@ def reordered_entries(spec: Servers, run: SteeredRun) -> None:
     _request(run, leader, times=run.random.randint(0, 2))
     run.wait({leader}, timeouts=0.4)
     run.delay({leader}, followers)
+    fewer = len(spec.log[leader])
     _request(run, leader, times=run.random.randint(1, 3))
     run.wait({leader}, timeouts=0.4)
+    run.expect(lambda: any(len(spec.log[server]) > fewer for server in followers))
     run.release({leader}, followers)
     run.wait()
     run.release(spec.servers, spec.servers)
@@ -253,8 +264,10 @@ def inherited_entries(spec: Servers, run: SteeredRun) -> None:
     run.wait({old}, timeouts=0.5)
     _isolate(spec, run, old)
     _elect(spec, run, new)
+    known = {server: spec.commit_index[server] for server in followers}
     run.hold(spec.servers, {new})  # Its own entries stay uncommitted.
     run.wait(spec.servers - {old}, timeouts=0.5)
+    run.expect(lambda: any(spec.commit_index[server] > known[server] for server in followers))
     run.lose(spec.servers, spec.servers)
     _read(spec, run, new)
 
@@ -287,6 +300,7 @@ def restart_of_all(spec: Servers, run: SteeredRun) -> None:
     run.wait({leader}, timeouts=run.random.choice((0, 0.5)))
     for server in spec.servers:
         run.restart(server)
+    run.expect(lambda: spec.crashes)
     run.lose(spec.servers, spec.servers)
     _read(spec, run, _elect_one(spec, run, spec.servers))
 
@@ -299,10 +313,12 @@ def restart_of_all(spec: Servers, run: SteeredRun) -> None:
 def change_is_overwritten(spec: RaftMembership, run: SteeredRun) -> None:
     """A deposed leader gets two changes, and its successor gets one as soon as it leads."""
     old = _begin(spec, run)
+    known = len(spec.log[old])
     _isolate(spec, run, old)
     _change(spec, run, old)
     _change(spec, run, old)
     new = _elect_one(spec, run, spec.servers - {old})
+    _expect_change(spec, run, after=known)
     if run.random.random() < 0.6:
         _change(spec, run, new, staying=old)
         run.wait({new}, timeouts=1)
@@ -317,6 +333,7 @@ def change_is_overwritten(spec: RaftMembership, run: SteeredRun) -> None:
 def split_during_change(spec: RaftMembership, run: SteeredRun) -> None:
     """The network splits during a change. Each side gets requests, and holds elections."""
     leader = _begin(spec, run)
+    known = len(spec.log[leader])
     others = list(spec.servers - {leader})
     near = Set([leader, *run.random.sample(others, (len(others) + run.random.randint(0, 1)) // 2)])
     far = spec.servers - near
@@ -331,6 +348,7 @@ def split_during_change(spec: RaftMembership, run: SteeredRun) -> None:
         run.restart(leader)
     _serve_apart(spec, run, far)
     _serve_apart(spec, run, near)
+    _expect_change(spec, run, after=known)
     run.release(spec.servers, spec.servers)
     _read(spec, run, _elect_one(spec, run, spec.servers))
 
@@ -340,12 +358,14 @@ def split_during_change(spec: RaftMembership, run: SteeredRun) -> None:
 def deposed_during_change(spec: RaftMembership, run: SteeredRun) -> None:
     """A leader that reaches only newcomers adds them, while the members elect its successor."""
     old = _begin(spec, run)
+    known = len(spec.log[old])
     far = spec.peers(old)
     near = spec.servers - far
     run.hold(near, far)
     run.hold(far, near)
     _change(spec, run, old, members=near)
     run.wait({old}, timeouts=0.5)
+    _expect_change(spec, run, after=known)
     _write(spec, run, _elect_one(spec, run, far))
     run.read(old)
     _serve_apart(spec, run, near)
@@ -356,10 +376,13 @@ def deposed_during_change(spec: RaftMembership, run: SteeredRun) -> None:
 def elected_during_change(spec: RaftMembership, run: SteeredRun) -> None:
     """A leader restarts before it has committed a change, which its successor has to finish."""
     old = _begin(spec, run)
+    known = len(spec.log[old])
     run.hold(spec.servers, {old})
     _change(spec, run, old)
     run.wait({old}, timeouts=0.5)
+    _expect_change(spec, run, after=known)
     run.restart(old)
+    run.expect(lambda: spec.crashes)
     run.lose(spec.servers, spec.servers)
     new = _elect_one(spec, run, spec.servers)
     if run.random.random() < 0.5:
@@ -387,6 +410,7 @@ def leader_is_removed(spec: RaftMembership, run: SteeredRun) -> None:
         run.request(leader, "remove_server", peer=leader)
     run.request(leader, "client_request")
     run.wait({leader}, timeouts=0.5)
+    run.expect(lambda: leader not in spec.configuration_at(leader, len(spec.log[leader]))[-1])
     run.release(near, far)  # The others hear of the change, but their answers stay away.
     run.wait()
     run.hold(near, far)
@@ -431,6 +455,7 @@ def snapshot_during_change(spec: RaftMembership, run: SteeredRun) -> None:
     _change(spec, run, old, members=fewer)
     run.release(spec.servers, {old})
     run.reach(lambda: run.dropped("log", old) > known, {old})
+    _expect_change(spec, run, after=run.dropped("log", old))
     _isolate(spec, run, old)
     new = _elect_one(spec, run, spec.servers - {old})
     _write(spec, run, new)
@@ -445,8 +470,10 @@ def change_in_a_snapshot(spec: RaftMembership, run: SteeredRun) -> None:
     leader = _begin(spec, run)
     follower = _follower(spec, run, leader)
     _isolate(spec, run, follower)
+    known = len(spec.log[leader])
     _change(spec, run, leader, staying=follower, members=spec.servers)
     run.wait({leader}, timeouts=1)
+    _expect_change(spec, run, after=known)
     _write_until_compacted(spec, run, leader, beyond=len(spec.log[leader]))
     _rejoin(spec, run, follower, leader)
     _read_as_leader(spec, run, follower)
@@ -459,6 +486,11 @@ def _serve_apart(spec: RaftMembership, run: SteeredRun, side: Set[Node]) -> None
         run.read(server)
         run.request(server, "client_request")
     run.wait(side, timeouts=1)
+
+
+def _expect_change(spec: RaftMembership, run: SteeredRun, after: int) -> None:
+    """The spec may have forbidden a change, or the code refused it, so look for it in the logs."""
+    run.expect(lambda: not all(spec.is_settled(server, after) for server in spec.servers))
 
 
 def _change(

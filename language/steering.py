@@ -21,6 +21,9 @@ class SteeredRun(Protocol):
     def reach(self, waypoint: Callable[[], object], clocks: Collection[Node]) -> None:
         """Like `wait`, until a waypoint is true. If it stays false, the scenario is given up."""
 
+    def expect(self, situation: Callable[[], object]) -> None:
+        """Count the run as reaching the scenario only if this is true now. It goes on anyway."""
+
     def wait(
         self,
         clocks: Collection[Node] = (),

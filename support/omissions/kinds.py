@@ -516,7 +516,7 @@ class OmissionKind(BaseKind):
     SKIPPED_CLAIM = _LIMIT, "claims under `skip`: {}", "take them out of that option"
     OPTIONAL_CLAIM = _LIMIT, "further claims: {}", "report these variables in full"
     VACUOUS_CLAIM = _LIMIT, "claims that no report could break: {}", "check the spec's parameters"
-    UNREACHED_SCENARIO = _LIMIT, "scenarios never reached: {}", "raise --runs"
+    UNREACHED_SCENARIO = _LIMIT, "scenarios never reached: {}", "raise --runs, or `skip` them"
     NO_COMPACTION = (
         _LIMIT,
         (

@@ -102,7 +102,7 @@ class NodeResult:
     coverage: ClaimCoverage = field(default_factory=ClaimCoverage)
     steered: list[SteeredTrace] = field(default_factory=list)
     scenarios: dict[str, int] = field(default_factory=dict)
-    """The scenarios that apply, each with the number of runs that were led to its end."""
+    """The scenarios that apply, each with the number of runs that have reached it."""
     never_compacted: tuple[str, ...] = ()
     """The sequences that a scenario needs compacted, and that no node has reported so."""
     runs: int = 0

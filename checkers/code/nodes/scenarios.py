@@ -10,8 +10,10 @@ from quorate.harness.guarantees import NetworkGuarantee
 from quorate.harness.nodes.events import EventKind
 from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
 from quorate.harness.nodes.schedule import NodeStep
+from quorate.language.observable.reported.live import NotReported
 from quorate.language.observable.reported.protocol import Scenario
 from quorate.language.values.core import Node
+from quorate.language.values.reported import CannotJudge
 
 from .claims.compaction import dropped_in
 from .tester import NodeTester
@@ -41,15 +43,18 @@ class ScenarioRun:
         self._held: set[_Link] = set()
         self._delayed: set[Envelope] = set()
         self._lost: set[Envelope] = set()
+        self._overtaken: set[Envelope] = set()
+        self._delaying: set[_Link] = set()
+        self._has_missed = False
         self._grace = _GRACE * tester.world.timeout
         self._awake_until = dict.fromkeys(run.nodes, 0.0)
 
     def follow(self, scenario: Scenario) -> bool:
-        """True if the code was led to the end of a scenario."""
+        """True if the code was led to the end of a scenario, through the situations it expects."""
         monitor = self._tester.monitor
         try:
             self._await_reports()
-            return scenario.lead(lambda: monitor.state, self) is None
+            return scenario.lead(lambda: monitor.state, self) is None and not self._has_missed
         except _GivenUpError:
             return False
 
@@ -66,6 +71,13 @@ class ScenarioRun:
         if not self.wait(clocks, _PATIENCE, waypoint):
             raise _GivenUpError
 
+    def expect(self, situation: Callable[[], object]) -> None:
+        """See `SteeredRun`."""
+        try:
+            self._has_missed |= not situation()
+        except (NotReported, CannotJudge):
+            self._has_missed = True
+
     def wait(
         self,
         clocks: Collection[Node] = (),
@@ -81,16 +93,23 @@ class ScenarioRun:
 
     def release(self, senders: Collection[Node], receivers: Collection[Node]) -> None:
         """See `SteeredRun`."""
-        self._delayed.difference_update(self._opened(senders, receivers))
+        waiting = self._opened(senders, receivers)
+        self._delayed.difference_update(waiting)
+        if delaying := self._delaying.intersection(self._links(senders, receivers)):
+            self._delaying -= delaying
+            late = self._overtaken.intersection(waiting)
+            self._has_missed |= not any(map(self._run.can_arrive, late))
 
     def delay(self, senders: Collection[Node], receivers: Collection[Node]) -> None:
         """See `SteeredRun`."""
         self._delayed.update(self._opened(senders, receivers))
+        self._delaying.update(self._links(senders, receivers))
 
     def lose(self, senders: Collection[Node], receivers: Collection[Node]) -> None:
         """See `SteeredRun`. Where nothing may be lost, the messages arrive."""
         waiting = self._opened(senders, receivers)
         if NetworkGuarantee.NO_LOSS in self._run.needs:
+            self._has_missed |= bool(waiting)
             return
         self._lost.update(waiting)
         for envelope in waiting:
@@ -142,6 +161,9 @@ class ScenarioRun:
         is_taken = self._run.take(step)
         if self._run.violated is not None:
             raise _GivenUpError
+        if is_taken and (step.peer, step.node) in self._delaying:
+            waiting = self._run.links[step.peer, step.node].values()
+            self._overtaken.update(x for x in waiting if x.origin < step.origin)
         if step.kind is not EventKind.TIMEOUT:
             self._awake_until[step.node] = self._run.nodes[step.node].clock + self._grace
         return is_taken
