@@ -520,8 +520,9 @@ class OmissionKind(BaseKind):
     NO_COMPACTION = (
         _LIMIT,
         (
-            "snapshots, since no node has compacted its `{}` (if the code takes them, lower its "
-            "threshold to about 3 entries in the glue, and report what is left as `Compacted`)"
+            "snapshots, since by the reports no node has compacted its `{}` (if the code takes "
+            "them, lower its threshold to about 3 entries in the glue, and report what is left as "
+            "`Compacted`)"
         ),
         "lower the code's threshold for snapshots",
     )

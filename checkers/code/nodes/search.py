@@ -18,7 +18,6 @@ from quorate.support.limits import Deadline, Limit
 from quorate.support.memory import collecting_seldom
 from quorate.traces.trace import Trace
 
-from .claims.compaction import dropped_in
 from .novelty import RareStates, StateAbstraction
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
@@ -184,9 +183,7 @@ class NodeSearch:
                 for kind, number in Counter(x.event.kind for x in run.history).items():
                     result.happened[_WORDS[kind]] += number
         result.never_compacted = tuple(
-            name
-            for name in result.never_compacted
-            if not any(dropped_in(status.state.get(name)) for status in run.nodes.values())
+            name for name in result.never_compacted if name not in monitor.compacted
         )
         self._rare.add(seed, run.steps, reached)
         result.distinct_states = len(self._rare.visits)

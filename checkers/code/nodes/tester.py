@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, closing, contextmanager
 from functools import cached_property, partial
 from random import Random
@@ -75,7 +75,7 @@ class NodeTester:
             new_monitor = partial(ClaimMonitor, instance, self.layout, self.options)
             self.monitor = new_monitor()
             self._half_done = HalfDoneStates(new_monitor)
-            self.workload = Workload(semantics, self.layout, self.options, self.monitor.permits)
+            self.workload = Workload(semantics, self.layout, self.options, self._permits)
         except BaseException:
             system.close()
             raise
@@ -150,6 +150,13 @@ class NodeTester:
             return self._half_done.first_confirmed(self.monitor.broken)
         except UsageError as error:
             raise self.system.explained(error) from None
+
+    def _permits(self, action: str, arguments: Mapping[str, object]) -> bool:
+        if not self.monitor.permits(action, arguments):
+            return False
+        if self.monitor.may_permit_wrongly(action):
+            return self._half_done.permits(action, arguments)
+        return True
 
     def violation(self, run: NodeRun) -> Violation | None:
         """The claim or the panic that has ended a run."""

@@ -466,6 +466,11 @@ class ReportedClass:
             problem = _gap_of(error, "it").error or "it reads a variable, and not only parameters"
             raise UsageError(f"the `when` of {claim} has no result: {problem}") from None
 
+    @property
+    def conditions(self) -> Collection[str]:
+        """See `ReportedSemantics`."""
+        return self._conditions.keys()
+
     def permits(self, action: str, state: Values, arguments: Mapping[str, object]) -> bool:
         """See `ReportedSemantics`."""
         for function, wanted in self._conditions.get(action, ()):

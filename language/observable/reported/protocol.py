@@ -125,6 +125,10 @@ class ReportedSemantics(Protocol):
     def scenarios(self) -> Mapping[str, Scenario]:
         """The scenarios for free nodes."""
 
+    @property
+    def conditions(self) -> Collection[str]:
+        """The requests that are permitted only in some states."""
+
     def begin(self) -> None:
         """Start a run, with the ranges of the instance."""
 

@@ -2,12 +2,13 @@
 
 Those states may be half-done, so the campaign's monitor skips them. But then a history variable can
 miss something, such as a vote that was announced and then replaced by a later one. So a claim
-counts only if it is also broken when no state is skipped.
+counts only if it is also broken when no state is skipped. A request likewise has to be permitted
+by the skipped states too.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
@@ -37,9 +38,21 @@ class HalfDoneStates:
 
     def first_confirmed(self, claims: Sequence[str]) -> str | None:
         """The first of some claims that is also broken, now or earlier, with all reports."""
+        if not self._seen and not any(recorded.reaction.is_busy for recorded in self.events):
+            return claims[0]
+        self._catch_up()
+        return next((claim for claim in claims if claim in self._broken), None)
+
+    def permits(self, action: str, arguments: Mapping[str, object]) -> bool:
+        """True if the latest reports permit a request."""
+        self._catch_up()
+        try:
+            return self._monitor.permits(action, arguments)
+        except UsageError:  # A condition may raise in a half-done state.
+            return False
+
+    def _catch_up(self) -> None:
         if not self._seen:
-            if not any(recorded.reaction.is_busy for recorded in self.events):
-                return claims[0]
             self._monitor.begin()
         for recorded in self.events[self._seen :]:
             reaction = replace(recorded.reaction, is_busy=False)
@@ -49,4 +62,3 @@ class HalfDoneStates:
                 continue
             self._broken.update(self._monitor.broken)
         self._seen = len(self.events)
-        return next((claim for claim in claims if claim in self._broken), None)

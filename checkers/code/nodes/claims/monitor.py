@@ -96,6 +96,7 @@ class ClaimMonitor:
         self._timeline = Timeline(self._cluster, self._history)
         self._crashed: set[str] = set()
         self._touched: set[str] = set()
+        self._busy: set[str] = set()
         self.broken: list[str] = []
         """All claims that the last event has left broken."""
         self.faults_end()
@@ -129,6 +130,7 @@ class ClaimMonitor:
         if not is_step and event.kind in (EventKind.DELIVER, EventKind.REQUEST):
             self._touched.add(host)
         durable = cluster.shares[host].durable
+        self._busy.discard(host)
         if event.kind is EventKind.CRASH or event.cut is not None:
             is_cut = event.kind is not EventKind.CRASH or recorded.reaction.is_busy
             if durable:
@@ -139,6 +141,7 @@ class ClaimMonitor:
                 self._crashed.add(host)
                 occurrences += self._crashes[host]
         elif recorded.reaction.is_busy and not cluster.shows_disk(host, recorded.reaction.state):
+            self._busy.add(host)
             cluster.wait_for(host)
         elif recorded.reaction.state is not None:
             cluster.report(host, recorded.reaction.state)
@@ -232,6 +235,15 @@ class ClaimMonitor:
     def permits(self, action: str, arguments: Mapping[str, object]) -> bool:
         """True unless a condition of the spec forbids a request in the present state."""
         return self._semantics.permits(action, self._timeline.now.values, arguments)
+
+    def may_permit_wrongly(self, action: str) -> bool:
+        """True if a request has a condition, and the latest report of a busy node was skipped."""
+        return bool(self._busy) and action in self._semantics.conditions
+
+    @property
+    def compacted(self) -> set[str]:
+        """The sequences of which some report has left out a prefix, in any run."""
+        return self._cluster.ever_compacted
 
     def text_of(self, claim: str) -> str:
         """The sentence that explains a claim; empty if it has none."""

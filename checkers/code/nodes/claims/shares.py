@@ -59,6 +59,7 @@ class ClusterShares:
         }
         self.ever_reported: set[str] = set()
         self.ever_changed: set[str] = set()
+        self.ever_compacted: set[str] = set()
         self.begin()
 
     def begin(self) -> None:
@@ -229,6 +230,8 @@ class ClusterShares:
         if type(dropped) is not int or not 0 <= dropped <= _MOST_DROPPED:
             problem = f"expected a number from 0 to {_MOST_DROPPED}, found {brief(repr(dropped))}"
             raise WrongReport(problem).inside(".dropped")
+        if dropped:
+            self.ever_compacted.add(name)
         rest = self._plain(host, name, report.rest)
         last = self._semantics.decoded_element(
             name,

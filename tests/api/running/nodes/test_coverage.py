@@ -5,10 +5,13 @@ from pathlib import Path
 import pytest
 
 from quorate.api.running import nodes
+from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.checkers.code.nodes.search import NodeSearch
-from quorate.harness.nodes import PlainNode
+from quorate.harness.nodes import Compacted, PlainNode
+from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.implementations.raft.nodes import RaftNode
 from quorate.support.limits import NO_DEADLINE
+from quorate.tests.checkers.code.nodes.claims.reporting import FOLLOWER
 
 
 def is_reached(model, node_class, scenario):
@@ -93,3 +96,41 @@ def extend_the_spec(text):
 def test_only_a_situation_that_has_come_about_is_reached(project, scenario, options, expected):
     extend_the_spec(SCENARIOS)
     assert is_reached("tally", with_options(Chatter, **options), scenario) == expected
+
+
+class Saver(Chatter):
+    """A count is in memory before it is on disk."""
+
+    def request(self, request):
+        assert self.count == 0
+        self.count += 1
+        self.work(lambda: self.store(self.count))
+
+
+def test_a_request_has_to_be_permitted_by_the_state_of_a_busy_node_too(project):
+    extend_the_spec(
+        "from quorate.language.steering import permits\n"
+        '@permits("add")\n'
+        "def only_once(spec, server): return spec.count[server] == 0\n"
+    )
+    with nodes.tester_of("tally", with_options(Saver, skip=["counts_again"])) as tester:
+        result = run_campaign(tester, {}, runs=12, stops_at_first=True, shrinks=False)
+    assert not result.failures
+    assert result.happened[SLOW_WORK]
+
+
+class Forgetful(Chatter):
+    """Its first report is the only one with a compacted log."""
+
+    def state(self):
+        self.reports = getattr(self, "reports", 0) + 1
+        return FOLLOWER | {"log": Compacted(1, []) if self.reports == 1 else [[1, None]]}
+
+    def request(self, request):
+        pass
+
+
+def test_a_compaction_counts_even_if_the_run_ends_without_it():
+    options = {"restarts": False, "skip": ["commits_again"]}
+    with nodes.tester_of("raft", with_options(Forgetful, **options)) as tester:
+        assert not run_campaign(tester, {}, runs=1).never_compacted
