@@ -32,6 +32,7 @@ from quorate.language import (
     step_witness,
     witness,
 )
+from quorate.models.raft.membership import MembershipMode
 from quorate.models.raft.spec import Raft, Role
 
 _MOST_OWN_ENTRIES = 5
@@ -597,13 +598,19 @@ def elected_by_quorum(spec: Raft, after: Raft) -> bool:
             s
             for s in spec.servers
             if s == leader
-            or cast(_CommitHistory, after).is_learner[s]  # It must not count against the leader.
             or after.current_term[s] > term
             or (after.current_term[s] == term and after.voted_for[s] == leader)
         )
 
+    def is_quorum_for(leader: Node, votes: Set[Node]) -> bool:
+        learners = Set(s for s in spec.servers if cast(_CommitHistory, after).is_learner[s])
+        if learners and getattr(spec, "membership", MembershipMode.NONE) is MembershipMode.NONE:
+            return is_quorum(votes - learners, spec.servers - learners)
+        votes = votes | learners  # A learner may not know yet that it has been promoted.
+        return after.has_quorum(leader, votes) or spec.has_quorum(leader, votes)
+
     return all(
-        after.has_quorum(s, voters(s)) or spec.has_quorum(s, voters(s))
+        is_quorum_for(s, voters(s))
         for s in spec.servers
         if after.leads(s) and not (spec.leads(s) and spec.current_term[s] == after.current_term[s])
     )

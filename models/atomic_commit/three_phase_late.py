@@ -10,6 +10,7 @@ from ...language import (
     action,
     between,
     deliver,
+    for_nodes,
     invariant,
     is_quorum,
     parameter,
@@ -124,6 +125,7 @@ class LateQuorumCommit(QuorumCommit, BoundedNetwork[Packet]):
 
     # Lemmas
 
+    @for_nodes(stricter=True)
     @invariant
     def attempts_follow_elections(self) -> bool:
         """A quorum has stored the number of an election before anything is attempted under it."""

@@ -18,6 +18,7 @@ from ...language import (
     crash,
     each,
     empty,
+    for_nodes,
     invariant,
     is_quorum,
     parameter,
@@ -349,6 +350,7 @@ class RaftMembership(Raft):
 
     # Lemmas. The promises are in invariants/raft_options.py.
 
+    @for_nodes(stricter=True)
     @invariant
     def overtaken(self) -> bool:
         """Of two leaders, the earlier can commit nothing more: it lacks a quorum (5.4.3).

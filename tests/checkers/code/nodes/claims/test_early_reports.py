@@ -84,6 +84,19 @@ def test_a_leader_needs_votes(second, broken):
     assert cluster.report(1, role="leader") == broken
 
 
+@pytest.mark.parametrize(("vote", "broken"), [(1, []), (2, ["ElectedByQuorum"])])
+def test_a_learner_does_not_stand_in_for_a_vote(vote, broken):
+    cluster = raft(early=True)
+    cluster.report(3, role="learner")
+    cluster.report(2, voted_for=vote)
+    assert cluster.report(1, role="leader") == broken
+
+
+def test_a_lemma_is_stricter_than_safety():
+    instance = instance_of("raft-membership", servers=3, values=2)
+    assert "overtaken" in Reporter(instance).coverage().stricter
+
+
 def test_an_early_claim_needs_no_further_variable():
     cluster = raft(FOLLOWER | {"voted_for": 1}, early=True)
     cluster.report(1, role="leader")
