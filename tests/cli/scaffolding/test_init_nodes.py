@@ -129,6 +129,21 @@ def test_work_ends_in_a_later_event(quorate, raft, language):
     assert (ran.status, "written" in ran.out, "done(server1, work 1)" in ran.out) == (1, True, True)
 
 
+@pytest.mark.parametrize("language", ["javascript"])
+def test_an_event_includes_the_promises_that_it_does_not_await(raft):
+    Path("specs/glue.mjs").write_text(
+        'import { serve } from "./quorate.mjs";\n'
+        "await serve((context) => {\n"
+        "  let turns = 0;\n"
+        '  (async () => { while (turns < 50) await turns++; context.send("b", "late"); })();\n'
+        "  return { state: () => ({ turns }) };\n"
+        "});"
+    )
+    lines = '{"type":"reset","nodes":["a","b"]}\n{"type":"start","node":"a"}\n'
+    answers = subprocess.check_output(["node", "specs/glue.mjs"], input=lines, text=True)
+    assert '"state":{"turns":50},"send":[{"to":"b","message":"late"}]' in answers
+
+
 @pytest.mark.parametrize("language", [*PROGRAMS, *when_deep("python")])
 def test_answers_are_checked(quorate, raft, language):
     replace(raft, REGISTER_WRITTEN, "pass" if language == "python" else "")
