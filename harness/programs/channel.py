@@ -26,7 +26,10 @@ OUT_OF_STEP = "has written more than one line in answer to one"
 _CHUNK = 1 << 16
 _FAREWELL = 0.5  # seconds that a program gets to end by itself
 _LOGS = "Standard output is only for answers, one line for each. Write logs to standard error."
-_FLUSH = "A program must answer each line with one line, and flush its output."
+_FLUSH = (
+    "A program must answer each line with one line, and flush its output. "
+    "It must not wait for a later event."
+)
 _NO_FAILURES = (0, -signal.SIGKILL, -signal.SIGTERM, -signal.SIGINT, -signal.SIGHUP)
 _TYPE_NAMES = {
     dict: "an object",

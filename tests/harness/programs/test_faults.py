@@ -99,7 +99,9 @@ def test_a_wrong_type_is_named(answer, problem):
 
 @pytest.mark.parametrize("script", [SLEEPS, "while True: os.write(2, b'x' * 65536)"])
 def test_a_program_that_never_answers_is_given_up(script):
-    assert "has not answered within 0.2 s" in fault_of(script, seconds=0.2)
+    fault = fault_of(script, seconds=0.2)
+    assert "has not answered within 0.2 s" in fault
+    assert "must not wait for a later event" in fault
 
 
 def test_a_program_that_never_reads_is_given_up():
