@@ -13,7 +13,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import instantiate
 from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.traces.claims_of_all_forms import Cluster, Entry, PlainCluster
-from quorate.traces.claims.explanation import explain, explain_violation
+from quorate.traces.claims.explanation import Explanation, MarkedValue, explain, explain_violation
 from quorate.traces.claims.properties import property_values
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Trace, TraceMeta
@@ -171,3 +171,9 @@ def test_an_assertion_in_an_invariant_is_explained_too():
 def test_a_claim_that_holds_has_no_explanation():
     instance = instance_of(Cluster)
     assert explain("counted", scripted(instance, ""), 0, instance) is None
+
+
+def test_a_long_field_does_not_push_the_other_values_aside():
+    fields = "log", "role", "x" * 80
+    why = Explanation("claim", (), tuple(MarkedValue(field, "1") for field in fields), ())
+    assert why.lines()[1:] == ["  log   1", "  role  1", f"  {fields[2]}  1"]

@@ -27,6 +27,7 @@ if TYPE_CHECKING:  # A check that holds may never need the plain engine.
 EXPLAINED = ("always", "step")
 """The kinds of claim that one state, or one step, makes false."""
 _ELEMENTS = Access.HAS, Access.LACKS
+_WIDEST_ALIGNED = 40  # characters of a field
 
 
 @dataclass(frozen=True)
@@ -68,7 +69,8 @@ class Explanation:
 
     def lines(self) -> list[str]:
         """The heading and the values as plain text."""
-        width = max((len(value.field) for value in self.values), default=0)
+        lengths = (len(value.field) for value in self.values)
+        width = max((length for length in lengths if length <= _WIDEST_ALIGNED), default=0)
         return [self.heading, *(f"  {value.field:{width}}  {value.text}" for value in self.values)]
 
     def marks(self, field: str) -> bool:
