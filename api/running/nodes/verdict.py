@@ -24,6 +24,11 @@ from ..instances import under_python
 from .clusters import ClusterPlan
 from .failures import summarised
 
+_COMPACTED_UNSEEN = (
+    "entries were compacted before any report had shown them, so compact in a later event, and "
+    "report all durable variables as `NotDurable` if writes take time"
+)
+
 
 @dataclass(frozen=True)
 class NodeReport:
@@ -154,10 +159,14 @@ def _why_undecided(result: NodeResult) -> str:
 
 
 def _of_claims(coverage: ClaimCoverage) -> Iterator[Omission]:
-    for name, variables in coverage.lacking.items():
-        yield OmissionKind.UNREPORTED_VARIABLE.of(f"{name} (needs {', '.join(variables)})")
-    for name, variables in coverage.optional.items():
-        yield OmissionKind.OPTIONAL_CLAIM.of(f"{name} (needs {', '.join(variables)})")
+    for kind, claims in (
+        (OmissionKind.UNREPORTED_VARIABLE, coverage.lacking),
+        (OmissionKind.OPTIONAL_CLAIM, coverage.optional),
+    ):
+        for name, variables in claims.items():
+            omission = kind.of(f"{name} (needs {', '.join(variables)})")
+            is_reported = coverage.compacted_unseen.issuperset(variables)
+            yield replace(omission, own_remedy=_COMPACTED_UNSEEN) if is_reported else omission
     yield from OmissionKind.VACUOUS_CLAIM.each(coverage.vacuous)
     for reason in dict.fromkeys(coverage.undefined.values()):
         names = (name for name, own in coverage.undefined.items() if own == reason)

@@ -72,6 +72,8 @@ class ClaimCoverage:
     """Like `lacking`, for the claims that are for free nodes only. The spec does not need them."""
     stricter: tuple[str, ...] = ()
     """The claims that a design may break, and still be safe."""
+    compacted_unseen: frozenset[str] = frozenset()
+    """The sequences from which a snapshot has dropped elements that no report had shown."""
 
 
 @dataclass(frozen=True)

@@ -23,6 +23,8 @@ class SequenceArchive:
     def __init__(self) -> None:
         self._longest: list[Elements] = []
         self._given: dict[tuple[str, int, Value], Elements] = {}
+        self.has_unseen = False
+        """True if a snapshot has had elements that no earlier sequence fits."""
 
     def add(self, sequence: Elements) -> None:
         """Remember a sequence, in place of its prefixes."""
@@ -41,6 +43,7 @@ class SequenceArchive:
         long_enough = (known for known in self._longest if len(known) >= length)
         sources = [known[:length] for known in long_enough if _may_be(known[length - 1], last)]
         if not sources:  # All nodes may start from one snapshot, so these are equal by position.
+            self.has_unseen = True
             unseen = [Unknown(f"?{index}") for index in range(1, length + 1)]
             return (*unseen[:-1], _named(last, unseen[-1]))
         columns = zip(*sources, strict=True)

@@ -280,6 +280,7 @@ class ClaimMonitor:
             stricter=tuple(name for name in safety if claims[name].is_stricter),
             lacking={name: lacking[name] for name in lacking if name not in optional},
             optional={name: lacking[name] for name in lacking if name in optional},
+            compacted_unseen=frozenset(self._cluster.ever_compacted_unseen),
             undefined=undefined,
             skipped=self._skipped,
             of_the_design=tuple(self._semantics.design_claims),

@@ -60,6 +60,7 @@ class ClusterShares:
         self.ever_reported: set[str] = set()
         self.ever_changed: set[str] = set()
         self.ever_compacted: set[str] = set()
+        self.ever_compacted_unseen: set[str] = set()
         self.begin()
 
     def begin(self) -> None:
@@ -241,7 +242,11 @@ class ClusterShares:
         )
         if rest is UNKNOWN:
             return rest
-        return FrozenSeq((*self._archives[name].prefix(host, dropped, last), *rest))
+        archive = self._archives[name]
+        prefix = archive.prefix(host, dropped, last)
+        if archive.has_unseen:
+            self.ever_compacted_unseen.add(name)
+        return FrozenSeq((*prefix, *rest))
 
     def _assemble_all(self) -> None:
         """Give provisional values to what the silent hosts may report, and to nothing else."""

@@ -7,6 +7,7 @@ import pytest
 
 from quorate.api.running.nodes import clusters
 from quorate.checkers.code.nodes.campaign import run_campaign
+from quorate.harness.nodes import Compacted, PlainNode
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.tests.depth import by_depth, when_deep
 
@@ -41,3 +42,30 @@ def test_half_done_state_is_no_failure(campaign, server):
 )
 def test_a_race_or_an_early_acknowledgement_fails(campaign, server):
     assert campaign(server, 60).failures
+
+
+class CompactsAtOnce(PlainNode):
+    """Each entry is in a snapshot before any report has shown it."""
+
+    def start(self):
+        self.dropped = self.stored or 0
+
+    def request(self, request):
+        self.dropped += 1
+        self.store(self.dropped)
+
+    def receive(self, sender, message):
+        pass
+
+    def state(self):
+        log = Compacted(self.dropped, [], {"term": 1})
+        return {"current_term": 1, "log": log, "commit_index": self.dropped}
+
+
+def test_the_doubt_about_entries_that_no_report_has_shown_says_so(quorate):
+    against = f"{__name__}:CompactsAtOnce"
+    ran = quorate("conform", "raft", "--against", against, "--runs", 1, "--json", "-")
+    omissions = (*ran.json["doubts"], *ran.json["limits"])
+    remedies = {omission["subject"]: omission["remedy"] for omission in omissions}
+    assert "before any report had shown them" in remedies["commits_again (needs log)"]
+    assert "report these variables" in remedies["ElectionSafety (needs role)"]
