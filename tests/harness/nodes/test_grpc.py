@@ -26,12 +26,12 @@ class Shouter(SocketNode):
         return text.upper()
 
     async def request(self, request):
-        channel = grpc.aio.insecure_channel("{}:{}".format(*self.peer_addresses[0]))
-        shout = channel.unary_unary("/Shouter/Shout", str.encode, bytes.decode)
-        try:
-            request.answer(await shout(request.arguments["value"], timeout=1))
-        except grpc.aio.AioRpcError as error:
-            request.answer(error.code().name)
+        async with grpc.aio.insecure_channel("{}:{}".format(*self.peer_addresses[0])) as channel:
+            shout = channel.unary_unary("/Shouter/Shout", str.encode, bytes.decode)
+            try:
+                request.answer(await shout(request.arguments["value"], timeout=1))
+            except grpc.aio.AioRpcError as error:
+                request.answer(error.code().name)
 
     def state(self):
         return {}
