@@ -149,13 +149,15 @@ class NodeSimulator:
         end = len(run.steps) + _PATIENCE_STEPS
         until = max(_PATIENCE, _PATIENCE_MILLISECONDS / self._unit)
         judged_at = -1.0
+        was_busy = False  # A busy node's changes count only later, in a step that changes nothing.
         while run.violated is None and len(run.steps) < end and self._now < until:
-            if judged_at <= self._last_change:
+            if judged_at <= self._last_change or was_busy:
                 judged_at = self._now
+                was_busy = any(status.work for status in run.nodes.values())
                 if is_done():
                     return True
             self._next(check)
-        return False if self._now >= _PATIENCE else None
+        return is_done() if self._now >= _PATIENCE else None
 
     # The agenda
 

@@ -3,14 +3,29 @@
 import pytest
 
 from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, run_campaign
+from quorate.checkers.code.nodes.results import NodeResult
 from quorate.harness.nodes import PlainNode
+from quorate.harness.nodes.events import EventKind, Request
 from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.nodes.schedule import NodeStep
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.simulation.session import LINEARIZABLE
-from quorate.language import Map, Node, Nodes, Set, derives, durable, each, invariant, request
+from quorate.language import (
+    Map,
+    Node,
+    Nodes,
+    Set,
+    derives,
+    durable,
+    each,
+    invariant,
+    recovers,
+    request,
+)
 from quorate.language.cpython_fallback import under_cpython
 from quorate.models.environment import CrashRestart
 from quorate.support.errors import UsageError
+from quorate.support.limits import NO_DEADLINE
 
 
 class Announcements(CrashRestart):
@@ -135,3 +150,27 @@ def test_work_without_end_gets_a_message():
 
     with pytest.raises(UsageError, match="never rests"):
         run_campaign(attached(Restless), {}, runs=1)
+
+
+class Saving(Announcements):
+    @recovers
+    def has_counted(self, after: "Saving") -> bool:
+        return any(after.count.values())
+
+
+class Saver(Counter):
+    """The end of its only write changes nothing that it reports."""
+
+    def request(self, request):
+        self.count = 1
+        self.double = 2
+        self.work(lambda: self.store(1))
+
+
+def test_progress_shows_when_the_last_work_ends():
+    instance = under_cpython(Saving, {"replicas": 1}, (), ())
+    tester = NodeTester(instance, Saver.system(), NodeOptions(timeout=100))
+    with tester.running(0) as run:
+        run.take(NodeStep(EventKind.REQUEST, "replica1", request=Request(1, "add", {}), slow=50))
+        assert tester.settle(run, NodeResult(), NO_DEADLINE) is None
+        assert len(run.steps) < 10
