@@ -147,7 +147,7 @@ class NodeTester:
         try:
             if self.monitor.see(recorded) is None:
                 return None
-            return self._half_done.first_confirmed(self.monitor.broken)
+            return self._half_done.first_confirmed(self.monitor)
         except UsageError as error:
             raise self.system.explained(error) from None
 

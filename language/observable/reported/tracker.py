@@ -57,6 +57,8 @@ class ClaimTracker:
         self._semantics.begin()
         self.false: set[str] = set()
         self.reached_now: set[str] = set()
+        self.unjudged_now: set[str] = set()
+        """The claims that some state of this run has left without a result."""
         self._last: ObservedState | None = None
         self.forget_results()
 
@@ -138,6 +140,7 @@ class ClaimTracker:
 
     def note(self, name: str, gap: Gap) -> None:
         """Record that something could not be judged."""
+        self.unjudged_now.add(name)
         if gap.lacking:
             self.lacking[name] |= gap.lacking
         else:

@@ -8,7 +8,7 @@ by the skipped states too.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property
 
@@ -16,6 +16,11 @@ from quorate.harness.nodes.events import RecordedEvent
 from quorate.support.errors import UsageError
 
 from .monitor import ClaimMonitor
+
+_UNCONFIRMED = (
+    "it is broken between pieces of work, but the reports of a busy node are too "
+    "incomplete to confirm that"
+)
 
 
 class HalfDoneStates:
@@ -36,11 +41,17 @@ class HalfDoneStates:
         self._seen = 0
         self._broken: set[str] = set()
 
-    def first_confirmed(self, claims: Sequence[str]) -> str | None:
-        """The first of some claims that is also broken, now or earlier, with all reports."""
+    def first_confirmed(self, monitor: ClaimMonitor) -> str | None:
+        """A monitor's first broken claim that is also broken, now or earlier, with all reports.
+
+        The monitor doubts a claim that these reports neither confirm nor refute.
+        """
+        claims = monitor.broken
         if not self._seen and not any(recorded.reaction.is_busy for recorded in self.events):
             return claims[0]
         self._catch_up()
+        for claim in self._monitor.unjudged_now.intersection(claims) - self._broken:
+            monitor.doubt(claim, _UNCONFIRMED)
         return next((claim for claim in claims if claim in self._broken), None)
 
     def permits(self, action: str, arguments: Mapping[str, object]) -> bool:

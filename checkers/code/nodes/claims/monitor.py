@@ -15,6 +15,7 @@ from quorate.language.observable.reported.history import (
     Occurrence,
     cause_of,
 )
+from quorate.language.observable.reported.protocol import Gap
 from quorate.language.semantics import SAFETY
 from quorate.support.suggestions import unknown
 from quorate.traces.partial_states import IGNORE, AnyOf, Named
@@ -118,6 +119,15 @@ class ClaimMonitor:
     def reached_now(self) -> set[str]:
         """The witnesses that this run has reached, among the `wanted` and the new ones."""
         return self._tracker.reached_now
+
+    @property
+    def unjudged_now(self) -> set[str]:
+        """The claims that some state of this run has left without a result."""
+        return self._tracker.unjudged_now
+
+    def doubt(self, claim: str, reason: str) -> None:
+        """Have the coverage name a claim as not always judged."""
+        self._tracker.note(claim, Gap(error=reason))
 
     def see(self, recorded: RecordedEvent) -> str | None:
         """A claim that is broken after an event. Raises UsageError for a wrong report."""

@@ -26,6 +26,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.models.environment import CrashRestart
 from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE
+from quorate.traces.partial_states import IGNORE
 
 
 class Announcements(CrashRestart):
@@ -174,3 +175,21 @@ def test_progress_shows_when_the_last_work_ends():
         run.take(NodeStep(EventKind.REQUEST, "replica1", request=Request(1, "add", {}), slow=50))
         assert tester.settle(run, NodeResult(), NO_DEADLINE) is None
         assert len(run.steps) < 10
+
+
+class Secretive(Counter):
+    """Its count is unknown during a write, and what it hears then was never counted."""
+
+    def request(self, request):
+        self.count = IGNORE
+        self.work(self.saved)
+
+    def saved(self):
+        self.count = 0
+        self.heard = 100
+
+
+def test_a_broken_claim_that_half_done_states_hide_is_named():
+    result = run_campaign(attached(Secretive), {}, runs=2)
+    assert "heard_what_was_counted" not in result.coverage.judged
+    assert "busy" in result.coverage.undefined["heard_what_was_counted"]
