@@ -161,7 +161,7 @@ class ScenarioRun:
         is_taken = self._run.take(step)
         if self._run.violated is not None:
             raise _GivenUpError
-        if is_taken and (step.peer, step.node) in self._delaying:
+        if is_taken and step.origin and (step.peer, step.node) in self._delaying:
             waiting = self._run.links[step.peer, step.node].values()
             self._overtaken.update(x for x in waiting if x.origin < step.origin)
         if step.kind is not EventKind.TIMEOUT:
