@@ -39,6 +39,7 @@ _LONGEST_JUMP = 200  # timers
 _SLOW_SHARES = (0, 0.2, 0.6, 1)  # of the steps of a run, in which work takes time
 _LONGEST_WORK = (USUAL / 2, 2 * USUAL, 5 * USUAL, TIMEOUT)
 _AIMED_AT_WORK = 0.15
+_CHANGED_DURING_WORK = 0.3  # the chance of a crash after the first change of its kind
 _SLOW_REQUESTS = 0.8  # Requests are few, so they are slow more often than other steps.
 _SECOND_REQUEST = 0.6  # the chance that another one follows while the first waits for its work
 
@@ -201,6 +202,8 @@ class NodeSimulator:
         if run.has_left_work:
             self._count(SLOW_WORK)
             self._aim_at_work(step)
+        elif run.changed and run.nodes[step.node].work:
+            self._aim_at_change_during_work(step.node)
         if step.cut is not None and step.kind is not EventKind.CRASH:
             self._count("crashes within an event")
             if self._random.random() < 0.5:
@@ -383,6 +386,14 @@ class NodeSimulator:
             self._plan(due, self._ask_while_busy, step.node)
         if self._mix.faults.crash and self._run.sent and random.random() < _AIMED_AT_WORK:
             self._plan(due, self._crash, step.node)
+
+    def _aim_at_change_during_work(self, node: str) -> None:
+        """A node that moves on before its work has ended may rely on what a crash takes away."""
+        change = ("during work", *self._run.changed)
+        self._changes[change] += 1
+        chance = _CHANGED_DURING_WORK / math.sqrt(self._changes[change])
+        if self._mix.faults.crash and self._work_random.random() < chance:
+            self._plan(self._now, self._crash, node)
 
     def _ask_while_busy(self, node: str) -> None:
         if self._run.nodes[node].work:

@@ -1,5 +1,9 @@
 """Claims wait for a busy node, and neither its half-done nor its unseen states raise an alarm."""
 
+from collections import Counter as Counted
+from itertools import pairwise
+from random import Random
+
 import pytest
 
 from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, run_campaign
@@ -8,7 +12,8 @@ from quorate.harness.nodes import PlainNode
 from quorate.harness.nodes.events import EventKind, Request
 from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.schedule import NodeStep
-from quorate.harness.nodes.simulator import SLOW_WORK
+from quorate.harness.nodes.simulator import SLOW_WORK, FaultMix, NodeSimulator
+from quorate.harness.simulation.faults import Faults
 from quorate.harness.simulation.session import LINEARIZABLE
 from quorate.language import (
     Map,
@@ -105,6 +110,20 @@ class Racy(Counter):
         request.answer(count)
 
 
+class Hasty(Counter):
+    """It takes note of its peer's answer, even if its own write has not ended."""
+
+    def serve(self):
+        self.send(self.peers[0], "question")
+        super().serve()
+
+    def receive(self, sender, message):
+        if message == "question":
+            self.send(sender, "answer")
+        elif message == "answer":
+            self.heard = self.count
+
+
 def attached(node_class, *flaws, **options):
     instance = under_cpython(Announcements, {"replicas": 2}, (), ())
     return NodeTester(
@@ -134,6 +153,19 @@ def test_a_wrong_node_fails_again_in_its_shrunk_run(node_class, flaw, name):
     assert (failure.name, len(failure.schedule.steps) <= 8) == (name, True)
     (again,) = repeat_schedule(tester, failure.schedule, name).failures
     assert again.history == failure.history
+
+
+def test_crashes_are_aimed_at_changes_during_work():
+    tester = attached(Hasty)
+    mix = FaultMix(faults=Faults(crash=1e-9), requests=8)  # Only aimed crashes happen.
+    hits = 0
+    for seed in range(40):
+        with tester.running(seed) as run:
+            NodeSimulator(run, tester.world, mix, Random(seed), Counted()).disturb(100, bool)
+        for first, second in pairwise(recorded.event for recorded in run.history):
+            is_at_once = second.kind is EventKind.CRASH and second.now == first.now
+            hits += first.message == "answer" and is_at_once
+    assert hits > 6
 
 
 @pytest.mark.parametrize("options", [{"slow_work": False}, {"needs": ("bounded_delay",)}])
