@@ -531,6 +531,11 @@ class OmissionKind(BaseKind):
     FORBIDDEN_REQUEST = _LIMIT, "requests that the spec never permitted: {}", "set its parameters"
     SPARED_HOST = _LIMIT, "crashes of {}", "set the nodes' option `restarts`"
     NO_POWER_LOSS = _LIMIT, "loss of unsynced writes, as crashes are kill -9", "set `power_loss`"
+    BUSY_NODE = (
+        _LIMIT,
+        "the claims on a node's variables while it is busy with its work",
+        "report its durable variables as `NotDurable`",
+    )
     NODE_RACES = _LIMIT, "races inside a node, {}", "hand work over, or use `quorate interleave`"
     ASSUMED_GUARANTEE = _LIMIT, "runs without these guarantees: {}", "change the nodes' options"
     UNUSED_GUIDE = _LIMIT, "steering by {}", "raise the limits, or leave the cluster's size open"

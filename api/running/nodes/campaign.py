@@ -142,14 +142,11 @@ def _parts(plan: ClusterPlan, guides: Mapping[str, Trace], runs: int) -> list[_C
 
 def _added(total: NodeResult, more: NodeResult) -> NodeResult:
     """The result of the usual cluster, with the runs and failures of another."""
-    reached = tuple(dict.fromkeys((*total.coverage.reached, *more.coverage.reached)))
-    unreached = tuple(name for name in total.coverage.unreached if name not in reached)
-    ambiguous = tuple(dict.fromkeys((*total.coverage.ambiguous, *more.coverage.ambiguous)))
     scenarios = {name: runs + more.scenarios.get(name, 0) for name, runs in total.scenarios.items()}
     return replace(
         total,
         failures=[replace(x, found_in_run=total.runs + x.found_in_run) for x in more.failures],
-        coverage=replace(total.coverage, reached=reached, unreached=unreached, ambiguous=ambiguous),
+        coverage=total.coverage.with_cluster(more.coverage),
         steered=total.steered + more.steered,
         scenarios=scenarios,
         never_compacted=tuple(x for x in total.never_compacted if x in more.never_compacted),

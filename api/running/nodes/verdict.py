@@ -224,6 +224,8 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     for function in dict.fromkeys(provider.function for provider in reset_in_place):
         yield OmissionKind.OUT_OF_SCOPE.of(f"a fresh database of `{function}` for each run")
     yield OmissionKind.NODE_RACES.of(_untried_races(result, tester))
+    if result.happened[SLOW_WORK] and result.coverage.has_waited_for_work:
+        yield OmissionKind.BUSY_NODE.of()
     if tester.system.has_files and not options.power_loss:
         yield OmissionKind.NO_POWER_LOSS.of()
     elif tester.system.has_files:

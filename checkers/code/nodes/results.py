@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
+from typing import TypeVar
 
 from quorate.harness.nodes.events import RecordedEvent
 from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.traces.partial_states import Named
+
+_T = TypeVar("_T")
 
 
 class FailureKind(Enum):
@@ -74,6 +77,28 @@ class ClaimCoverage:
     """The claims that a design may break, and still be safe."""
     compacted_unseen: frozenset[str] = frozenset()
     """The sequences from which a snapshot has dropped elements that no report had shown."""
+    has_waited_for_work: bool = False
+    """True if claims have waited for a node that was busy."""
+
+    def with_cluster(self, other: ClaimCoverage) -> ClaimCoverage:
+        """Add the runs of a cluster of another size. A claim is judged only if it is in both."""
+        reached = tuple(dict.fromkeys((*self.reached, *other.reached)))
+
+        def of_judged(gaps: Mapping[str, _T]) -> dict[str, _T]:
+            return {name: gap for name, gap in gaps.items() if name in self.judged}
+
+        unjudged = {*other.lacking, *other.optional, *other.undefined}
+        return replace(
+            self,
+            judged=tuple(name for name in self.judged if name not in unjudged),
+            lacking={**self.lacking, **of_judged(other.lacking)},
+            optional={**self.optional, **of_judged(other.optional)},
+            undefined={**self.undefined, **of_judged(other.undefined)},
+            reached=reached,
+            unreached=tuple(name for name in self.unreached if name not in reached),
+            ambiguous=tuple(dict.fromkeys((*self.ambiguous, *other.ambiguous))),
+            compacted_unseen=self.compacted_unseen | other.compacted_unseen,
+        )
 
 
 @dataclass(frozen=True)

@@ -76,6 +76,7 @@ class ClaimMonitor:
         self._watched = [event for event, k in _STEP_KINDS.items() if k in self._history.triggers]
         self._false_since: dict[str, int] = {}
         self._ever_met: set[str] = set()
+        self._has_waited_for_work = False
         self.muted: set[str] = set()
         """The claims not to evaluate."""
         self.wanted: set[str] = set()
@@ -152,6 +153,7 @@ class ClaimMonitor:
                 occurrences += self._crashes[host]
         elif recorded.reaction.is_busy and not cluster.shows_disk(host, recorded.reaction.state):
             self._busy.add(host)
+            self._has_waited_for_work = True
             cluster.wait_for(host)
         elif recorded.reaction.state is not None:
             cluster.report(host, recorded.reaction.state)
@@ -298,6 +300,7 @@ class ClaimMonitor:
             unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
             constant=tuple(sorted(constant & claimed)),
             ambiguous=tuple(self._semantics.guesses()),
+            has_waited_for_work=self._has_waited_for_work,
             has_progress_rule=bool(self._goals),
             is_progress_judged=bool(
                 self._ever_met or set(self._goals).difference(lacking, undefined)

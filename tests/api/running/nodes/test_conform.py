@@ -247,4 +247,6 @@ def test_a_race_is_drawn_saved_and_repeated(project):
 def test_untried_races_are_a_limit(project, code, option, words):
     extend_manifest(option)
     ran = conform(project, code, "--runs", 6, "--json", "-")
-    assert ("node_races", words) in subjects(ran.json, "limits")
+    limits = subjects(ran.json, "limits")
+    assert ("node_races", words) in limits
+    assert ("busy_node" in dict(limits)) == words.startswith("except")

@@ -2,6 +2,7 @@
 
 from quorate.api.catalog.registry import find
 from quorate.api.running.nodes.clusters import planned
+from quorate.checkers.code.nodes.results import ClaimCoverage
 from quorate.implementations.paxos.nodes import PaxosNode
 from quorate.traces.trace import Trace, TraceMeta
 
@@ -12,3 +13,16 @@ def test_colocated_roles_grow_together(monkeypatch):
     meta = TraceMeta("paxos-system", parameters={"acceptors": 4, "proposers": 1, "learners": 1})
     trace = Trace((), ((),), (), meta)
     assert plan.sizes_for(trace) == {"acceptors": 4, "proposers": 4, "learners": 4}
+
+
+def test_a_claim_that_another_cluster_could_not_judge_is_named():
+    usual = ClaimCoverage(judged=("a", "b", "c"), reached=("w",), unreached=("v",))
+    other = ClaimCoverage(
+        judged=("a",),
+        lacking={"b": ("log",), "w": ("log",)},
+        undefined={"c": "why"},
+        reached=("v",),
+    )
+    assert usual.with_cluster(other) == ClaimCoverage(
+        judged=("a",), lacking={"b": ("log",)}, undefined={"c": "why"}, reached=("w", "v")
+    )
