@@ -14,6 +14,7 @@ import dataclasses
 import enum
 import functools
 import hashlib
+import json
 import sys
 import types
 import typing
@@ -44,8 +45,14 @@ from .purity import (
     reads_outside,
 )
 
-_ENGINE = ("quorate.harness", "quorate.language", "quorate.support", "quorate.traces")
-"""Packages covered by the engine version. Their loaded state varies between processes."""
+_ENGINE = (
+    "quorate.harness",
+    "quorate.language",
+    "quorate.moved",
+    "quorate.support",
+    "quorate.traces",
+)
+"""Modules that count by the engine version. Their loaded state varies between processes."""
 _ASKING_FOR_SERVERS = (b"postgres_url", b"redis_url")
 """A module that calls these depends on a schema and a server, even if it keeps no value of them."""
 _PLAIN = (bool, int, float, complex, str, bytes, type(None), type(Ellipsis))
@@ -134,6 +141,8 @@ _FIELD = (
 """Attributes that identify a dataclass field, besides its type."""
 _WRAPPED = ("__wrapped__", "registry")
 """Attributes that identify a function returned by a standard-library decorator."""
+_NAMESPACES = (SimpleNamespace, json.JSONEncoder)
+"""Standard classes whose objects are no more than their attributes."""
 _CACHED = functools.cached_property
 _DECLARED = (typing.TypeVar, typing.NewType)
 _SHOWN = (
@@ -317,7 +326,7 @@ def _parts(value: Any) -> list[Any]:
         return [*fields, _attributes(value)]
     if isinstance(value, dataclasses.Field):
         return [_TypesInDeclaration(value.type), *(getattr(value, name) for name in _FIELD)]
-    if isinstance(value, SimpleNamespace):
+    if isinstance(value, _NAMESPACES):
         return [vars(value)]
     home = type(value).__module__
     if home in sys.modules and is_pythons(sys.modules[home]):
@@ -327,7 +336,8 @@ def _parts(value: Any) -> list[Any]:
         return parts
     if isinstance(value, tuple) and hasattr(value, "_fields"):
         return [*value, _attributes(value)]
-    if not hasattr(value, "__dict__") or hasattr(type(value), "__slots__"):
+    has_slots = any(vars(kind).get("__slots__") for kind in type(value).__mro__)
+    if has_slots or not hasattr(value, "__dict__"):
         raise _UndigestableValue
     if isinstance(value, (*_PLAIN[:6], *_GROUPS, *_DICTS)):  # has state outside __dict__
         raise _UndigestableValue

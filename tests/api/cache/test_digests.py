@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.cache.digests import identity
+from quorate.api.cache.entries import code_key
 from quorate.api.catalog import registry
 from quorate.api.catalog.model import Model
 from quorate.support import lifeline
@@ -86,3 +87,25 @@ def test_the_models_of_the_suite_have_one() -> None:
     found = {model.name: of(model) for model in models}
     assert None not in found.values()
     assert len(set(found.values())) == len(models)
+
+
+def test_an_object_counts_by_its_attributes_unless_it_has_slots(
+    tmp_path: Path, monkeypatch
+) -> None:
+    def of_object(body: str) -> str | None:
+        holder = f"import abc\nclass Holder(abc.ABC):\n    {body}\nheld = Holder()\n"
+        return digest(tmp_path, f"{SPEC}{holder}held.size = int(os.environ['SIZE'])\n")
+
+    found = []
+    for size in "121":
+        monkeypatch.setenv("SIZE", size)
+        found.append(of_object("pass"))
+    assert of_object("__slots__ = ('size', '__dict__')") is None
+    assert None not in found
+    assert found[0] == found[2] != found[1]
+
+
+@pytest.mark.parametrize("name", ["raft", "paxos-system", "two-phase-commit-system"])
+def test_code_with_a_codec_has_one(name: str) -> None:
+    model = registry.find(name)
+    assert code_key(model, model.manifest.implementations[0].name)
