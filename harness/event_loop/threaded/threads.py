@@ -97,6 +97,10 @@ class ThreadedService:
     """The thread that has last taken each lock."""
 
 
+def _take_no_time() -> None:
+    """Has a name, so that the reduction of orders can know that it touches nothing."""
+
+
 class ThreadScheduler:
     """The threads of a run. `started` has the lines at which the program began its own."""
 
@@ -125,7 +129,7 @@ class ThreadScheduler:
         """Wraps each stretch that a thread runs."""
         self.on_pass: Callable[[], None] = lambda: None
         """Is called again and again while the loop's thread blocks."""
-        self.on_work: Callable[[], None] = lambda: None
+        self.on_work: Callable[[], None] = _take_no_time
         """Is called as a thread starts, wakes or syncs a file, and around a job. It may stop."""
         self.tracer: Callable[[], Any] | None = None
         """Makes the trace function that lays points at the lines of this thread. Without it, there
