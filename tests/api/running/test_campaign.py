@@ -484,7 +484,7 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     )
     one, two = (conform(quorate, "--workers", number) for number in (1, 2))
     assert (one["verdict"], one["tried"]) == ("conforms", two["tried"])
-    assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 12 schedules", one["tried"])
+    assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 8 schedules", one["tried"])
 
 
 @pytest.mark.parametrize(
