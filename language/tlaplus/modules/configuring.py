@@ -107,6 +107,8 @@ def _targets(resolution: Resolution, entry: Assignment) -> list[Defined]:
 
 def _replacement(resolution: Resolution, head: Declared, target: Defined) -> Term:
     definition = named_definition(resolution, head)
+    if head.name in ("TRUE", "FALSE"):  # They stand for an operator with any parameters.
+        return definition.body
     if definition is target.definition:
         advice = f"for a model value, write `{head.name} = {head.name}`"
         raise error(Code.RECURSION, f"`{head.name}` is replaced with itself", head.span, advice)
