@@ -81,6 +81,7 @@ def checked(
     time_limit: float | None,
     trace_dir: Path,
     doubted: Doubted = lambda _: None,
+    deadlock: bool | None = None,
 ) -> CheckResult:
     """Explore an instance: everything holds, or `violates` is violated. Raises UnexpectedResult.
 
@@ -96,6 +97,7 @@ def checked(
         time_limit=finite_limit(time_limit),
         trace_dir=trace_dir,
         flaw_bounds=False,
+        deadlock=deadlock,
     )
     report = _evidence(answer, doubted)
     result = report.result

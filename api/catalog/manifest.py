@@ -36,7 +36,7 @@ RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
-_OF_MODULES = ("kinds", "module_path", "grow", "cfg", "view")
+_OF_MODULES = ("kinds", "module_path", "grow", "cfg", "view", "deadlock")
 _OF_CLASSES = (
     "flaws",
     "flawed",
@@ -264,9 +264,13 @@ class InstanceEntry:
     with the module's name."""
     view: bool = True
     """If false, the `VIEW` of that configuration is ignored."""
+    deadlock: bool | None = None
+    """Turns the check for deadlock of a TLA+ module on or off, in place of `CHECK_DEADLOCK`."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
+        if self.deadlock is False and DEADLOCK in (self.violates, *(self.properties or ())):
+            raise ManifestError("`deadlock` is false, but `violates` or `properties` names it")
         if self.expected not in EXPECTED:
             allowed = ", ".join(EXPECTED)
             raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")

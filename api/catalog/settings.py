@@ -26,13 +26,14 @@ MOST = 15
 
 @dataclass(frozen=True)
 class CliOverrides:
-    """The explicit values of `--set`, `--flaw`, `--property` and the reductions."""
+    """The explicit values of `--set`, `--flaw`, `--property`, `--deadlock` and the reductions."""
 
     parameters: Mapping[str, Setting]
     flaws: tuple[str, ...]
     properties: tuple[str, ...]
     symmetry: bool | None = None
     partial_order: bool | None = None
+    deadlock: bool | None = None
 
     @property
     def changes(self) -> bool:
@@ -69,6 +70,16 @@ class CheckSettings:
         """The settings with the value of `--partial-order`."""
         return replace(self, given=replace(self.given, partial_order=given))
 
+    def with_deadlock(self, given: bool | None) -> CheckSettings:
+        """The settings with the value of `--deadlock`. Raises UsageError."""
+        if given is None:
+            return self
+        if not given and DEADLOCK in self.given.properties:
+            raise UsageError(f"--no-deadlock and --property {DEADLOCK} exclude each other")
+        if given == self.deadlock:
+            return self
+        return replace(self, deadlock=given, given=replace(self.given, deadlock=given))
+
     @property
     def lent_properties(self) -> tuple[str, ...]:
         """The properties taken from the instance in `bounds`."""
@@ -82,7 +93,8 @@ class CheckSettings:
     @property
     def unchanged(self) -> bool:
         """True if a manifest instance is checked unmodified, reductions aside."""
-        return self.entry is not None and not (self.given.changes or self.given.properties)
+        has_other_claims = self.given.properties or self.given.deadlock is not None
+        return self.entry is not None and not (self.given.changes or has_other_claims)
 
 
 def resolve_settings(
@@ -131,17 +143,28 @@ def resolve_settings(
         if name not in model.properties and name not in implied and not model.parts_of([name]):
             hint = "" if model.classes else "add others to the .cfg, under INVARIANT or PROPERTY"
             raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK], hint)
-    are_listed = given.properties or (entry and entry.properties is not None)
     return CheckSettings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
         properties=None if names is None else _with_claims(model, names),
-        deadlock=DEADLOCK in (names or ()) or (model.checks_deadlock and not are_listed),
+        deadlock=DEADLOCK in (names or ()) or _implies_deadlock(model, given, entry, first),
         symmetry=_symmetry(model, given, entry, bounds),
         entry=entry,
         given=given,
         bounds=bounds,
     )
+
+
+def _implies_deadlock(
+    model: Model, given: CliOverrides, entry: InstanceEntry | None, first: InstanceEntry | None
+) -> bool:
+    """True if deadlocks are looked for although no list of properties names them."""
+    if given.properties:
+        return False
+    configured = entry or first
+    if configured is not None and configured.deadlock is not None:
+        return configured.deadlock
+    return model.checks_deadlock and (entry is None or entry.properties is None)
 
 
 def _with_claims(model: Model, names: Sequence[str]) -> tuple[str, ...]:

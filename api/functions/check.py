@@ -81,6 +81,7 @@ def check(
     propose_bounds: bool = True,
     cfg: PathLike | None = None,
     view: bool = True,
+    deadlock: bool | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[CheckReport]:
     """Check the properties of a spec on a bounded instance, as `quorate check` does.
@@ -88,7 +89,8 @@ def check(
     `max_memory` is in bytes. With `flaw_bounds`, flaws without an `instance` get the parameters
     and properties of the manifest's instance that shows them. Without `propose_bounds`, a complete
     search saves the pass over its states that finds the bounds of plain variables. `cfg` is the
-    configuration of a TLA+ module, whose `VIEW` counts only with `view`.
+    configuration of a TLA+ module, whose `VIEW` counts only with `view`. `deadlock` turns the check
+    for deadlock on or off, whatever the configuration and the manifest say.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(1, MOST_ACTORS, actors=actors)
@@ -110,7 +112,7 @@ def check(
         )
     if not view:
         model = model.without_view()
-    settings = settings.with_partial_order(partial_order)
+    settings = settings.with_partial_order(partial_order).with_deadlock(deadlock)
     if against is not None:
         against = layer_implementation(arguments.code_name(against), named, model)
     limits = CheckLimits(

@@ -41,6 +41,7 @@ def review(
     time_limit: float | None = None,
     workers: int = 1,
     cfg: PathLike | None = None,
+    deadlock: bool | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ReviewResult]:
     """Find claims that cannot fail and unused parts of a spec, as `quorate review` does."""
@@ -54,6 +55,7 @@ def review(
         instances=arguments.names_of("instances", instances),
         set_=arguments.assignments_of(parameters),
         slow=slow,
+        deadlock=deadlock,
     )
     first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
     doubts = require_same(model, first) if first.compiled else ()

@@ -61,7 +61,12 @@ _FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
 
 
 def subject_of(
-    model: Model, *, instances: Sequence[str] = (), set_: Sequence[str] = (), slow: bool = False
+    model: Model,
+    *,
+    instances: Sequence[str] = (),
+    set_: Sequence[str] = (),
+    slow: bool = False,
+    deadlock: bool | None = None,
 ) -> ReviewedModel:
     """The named instances, or else all that hold without flaws. Raises UsageError.
 
@@ -79,6 +84,7 @@ def subject_of(
             raise UsageError(f"{model.name} has only slow instances: add --slow")
     model = model.for_instance(next(iter(names), None), set_)
     settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
+    settled = [settings.with_deadlock(deadlock) for settings in settled]
     sizes = size_attributes(model.spec) if model.classes else None
     cases = tuple(_case(model, chosen, sizes) for chosen in settled)
     unflawed = (
@@ -181,6 +187,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes | None) -
     values = _sizes(model, parameters, sizes)
     node_sets = sizes.node_sets if sizes else _parameters_of(model, "nodes")
     numbers = () if sizes else _parameters_of(model, "nodes", "int")
+    is_switched_on = settings.given.deadlock or (entry and entry.deadlock)
     return ReviewedInstance(
         name=f"{name} {given}".strip() or "the defaults",
         parameters=parameters,
@@ -194,7 +201,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes | None) -
         node_sets=tuple(name for name in node_sets if name in values),
         command=partial(_command, model, settings),
         witnesses=tuple(filter(model.is_witness, listed)),
-        implicit=(DEADLOCK,) if model.checks_deadlock else (),
+        implicit=(DEADLOCK,) if model.checks_deadlock or is_switched_on else (),
         fixed_sizes=tuple(name for name in numbers if name not in values),
     )
 

@@ -122,7 +122,7 @@ def require_options(
             shown = f"--no-{option[2:]}" if switches.get(option) is False else option
             there = ", ".join(accepted)
             raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
-    if engine not in (EXPLORE, PYTHON) and DEADLOCK in settings.given.properties:
+    if engine not in (EXPLORE, PYTHON) and (asked.deadlock or DEADLOCK in asked.properties):
         raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
 
 

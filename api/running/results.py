@@ -121,6 +121,7 @@ def finished(
         would_help=(
             *_inference(model, settings, instance, result, engine),
             *result.would_help,
+            *_deadlock_switches(model, settings, result),
             *_random_runs(model, settings, instance, result, engine),
         ),
         fair_runs={**result.fair_runs, **{lasso.property: True for lasso in _lassos(result)}},
@@ -173,6 +174,15 @@ def _inference(
     for name in goals:
         words += ["--property", name]
     return [SuggestedCommand(shlex.join(words))]
+
+
+def _deadlock_switches(model: Model, settings: CheckSettings, result: CheckResult) -> list[str]:
+    """The ways to allow a deadlock of a module, unless the command has asked for that check."""
+    is_asked = settings.given.deadlock or DEADLOCK in settings.given.properties
+    is_found = any(violation.property == DEADLOCK for violation in result.violations)
+    if model.classes or is_asked or not is_found:
+        return []
+    return ["if the spec may stop there, --no-deadlock, or CHECK_DEADLOCK FALSE in the .cfg"]
 
 
 def _random_runs(
@@ -239,6 +249,8 @@ def command_line(
     words += model.options
     for name in given.properties or settings.lent_properties:
         words += ["--property", name]
+    if given.deadlock is not None:
+        words.append("--deadlock" if given.deadlock else "--no-deadlock")
     if engine != EXPLORE:
         words += ["--engine", engine]
     usual = entry.symmetry if entry else model.declares_symmetry or None

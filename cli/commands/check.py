@@ -23,6 +23,7 @@ from ..terminal.options import (
     CfgOption,
     ClusterOption,
     ConfirmOption,
+    DeadlockOption,
     FlawOption,
     InstanceOption,
     JsonOption,
@@ -135,6 +136,7 @@ def command(
         bool,
         typer.Option("--view/--no-view", help="Use the VIEW of a TLA+ module."),
     ] = True,
+    deadlock: DeadlockOption = None,
 ) -> Result[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     output = JsonOutput(json)
@@ -159,6 +161,7 @@ def command(
             symmetry=symmetry,
             partial_order=partial_order,
             view=view,
+            deadlock=deadlock,
             max_states=max_states,
             max_depth=max_depth,
             time_limit=time_limit,

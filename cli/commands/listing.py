@@ -210,6 +210,8 @@ def _instance(entry: InstanceEntry) -> str:
         settings.insert(0, entry.cfg)
     if not entry.view:
         settings.append("--no-view")
+    if entry.deadlock is not None:
+        settings.append("--deadlock" if entry.deadlock else "--no-deadlock")
     if entry.symmetry is not None:
         settings.append("--symmetry" if entry.symmetry else "--no-symmetry")
     if entry.partial_order:

@@ -51,6 +51,7 @@ def command(
     workers: options.WorkersOption = 1,
     json: options.JsonOption = None,
     cfg: options.CfgOption = None,
+    deadlock: options.DeadlockOption = None,
 ) -> Result[ReviewResult]:
     """Find claims that cannot fail, or fail just beyond an instance, and unused parts of a spec."""
     output = JsonOutput(json)
@@ -58,6 +59,7 @@ def command(
         model,
         set_,
         cfg=cfg,
+        deadlock=deadlock,
         instances=instance,
         slow=bool(slow),
         time_limit=time_limit,

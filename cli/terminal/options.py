@@ -189,6 +189,8 @@ SetOption = Annotated[
 FlawOption = Annotated[list[str] | None, text_option("NAME", "Switch on a known flaw.")]
 _PROPERTY = "Property to check, or `deadlock`. Default: the instance's, or all except witnesses."
 PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--property")]
+_DEADLOCK = "Look for deadlocks. Default: as the instance or a TLA+ configuration says."
+DeadlockOption = Annotated[bool | None, typer.Option("--deadlock/--no-deadlock", help=_DEADLOCK)]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
 JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
 _STAGES = "Stages that test code: transitions, larger, crashes, overlaps, guards. Default: all."

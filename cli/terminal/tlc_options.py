@@ -12,7 +12,7 @@ _IN_QUORATE = {
     "-depth": "--max-depth",
     "-seed": "--seed",
     "-coverage": "-v",
-    "-deadlock": "CHECK_DEADLOCK FALSE in the configuration",
+    "-deadlock": "--no-deadlock",
 }
 
 

@@ -121,6 +121,34 @@ def test_deadlock_is_checked_unless_the_configuration_or_a_selection_says_no(che
     assert check("--property", "Exclusive").status == 0
 
 
+def test_a_switch_overrides_the_configuration_about_deadlock(quorate, check):
+    assert violated(check("--deadlock", "--property", "Exclusive")) == ["deadlock"]
+    assert "not as the manifest says" not in quorate("check", "lock", "--deadlock").out
+    edit("Lock.cfg", "CHECK_DEADLOCK FALSE", "")
+    assert re.search("--no-deadlock.*CHECK_DEADLOCK", check().json["would_help"][0])
+    ran = check("--no-deadlock")
+    assert (ran.status, list(ran.json["properties"])) == (0, ["Exclusive"])
+    assert "--no-deadlock" in ran.json["command"]
+    assert api.check("Lock.tla", deadlock=False).status == 0
+    assert "deadlock" not in quorate("review", "lock", "--no-deadlock", "--time-limit", "1").out
+    assert check("--no-deadlock", "--property", "deadlock").status == 2
+
+
+def test_an_instance_overrides_the_configuration_about_deadlock(quorate, check):
+    edit("Lock.cfg", "CHECK_DEADLOCK FALSE", "")
+    edit("manifest.toml", "distinct = 7", "distinct = 7\ndeadlock = false")
+    assert check().status == check("--set", "Turns=1").status == quorate("ci").status == 0
+    assert violated(check("--deadlock")) == ["deadlock"]
+    edit("manifest.toml", "deadlock = false", "deadlock = true")
+    assert quorate("ci").status == 1
+
+
+def test_false_switches_off_an_action_with_parameters(check):
+    configure("CONSTANT Crash <- FALSE")
+    ran = check("--set", "Turns=3")
+    assert (ran.status, ran.json["distinct_states"]) == (0, 3)
+
+
 def test_a_property_is_selected_with_all_its_parts(check):
     configure("PROPERTY Ends", "INVARIANT Early")
     ran = check("--property", "Ends")
