@@ -30,7 +30,7 @@ from quorate.traces.differences import FieldDiff, state_differences, unified
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.statements import StatementRow
-from quorate.traces.trace import OF_RUNS, Outcome, Trace, TraceError
+from quorate.traces.trace import OF_RUNS, TEMPORAL, Outcome, Trace, TraceError
 
 from . import outside
 from .adapter import AnyAdapter, Control, TrustingAdapter
@@ -557,6 +557,8 @@ class _CodeReplay:
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         if not about.property:
             return self._agreed(Outcome.REPRODUCED, last, ALL_AGREE)
+        if about.property_kind == TEMPORAL and self.trace.loop is None:
+            return self._equal(run, shown, last)
         if about.property_kind in OF_RUNS:
             return self._for_ever(run, shown, last)
         try:

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, Protocol
 from quorate.support.omissions import Omission, SourceLine
 
 from .base.kinds import Kind, PropertyKind
+from .ltl.formulas import Formula
 from .values.core import State, Value
 from .values.labels import Label, Trap
 
@@ -44,12 +45,24 @@ class PrunedStep(NamedTuple):
     choices: tuple[Value, ...] = ()
 
 
+class TemporalRule(NamedTuple):
+    """The formula of a claim for each of its cases, and what the spec `assumed` beside fairness.
+
+    `predicate_of` gives the predicate of an atom, and its arguments.
+    """
+
+    formulas: tuple[Formula, ...]
+    assumed: Formula
+    predicate_of: Callable[[Any], tuple[Predicate, tuple[Any, ...]]]
+
+
 @dataclass(frozen=True, eq=False)
 class PropertyRule:
     """A property. The fields are those of its decorator, with the names resolved.
 
     `cases` are the values of the parameters of a claim of progress; `()` alone for other claims.
-    A claim about steps may also say what holds `initially`.
+    A claim about steps may also say what holds `initially`. A claim may be a `part_of` a property
+    whose name another of its parts has.
     """
 
     name: str
@@ -62,6 +75,8 @@ class PropertyRule:
     fairness: tuple[str, ...] = ()
     faults_stop: bool = False
     initially: Predicate | None = None
+    temporal: TemporalRule | None = None
+    part_of: str = ""
 
 
 @dataclass(frozen=True, eq=False, repr=False)

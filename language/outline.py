@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from .base.diagnostics import Diagnostic
+from .base.kinds import SourceSpan
 from .evaluation.evaluator import IREvaluator
 from .inspection import SourceInspector
 from .ir.bounds import without_bounds
@@ -44,10 +45,12 @@ class UncompiledProperty(Property):
     """A property of an outline, with all values of its parameters.
 
     A claim about steps may also say what holds `initially`, which `holds` tells from one state.
+    `assumed` has the name and the place of each formula that a claim rests on beside fairness.
     """
 
     cases: tuple[tuple[Value, ...], ...] = ()
     initially: bool = False
+    assumed: tuple[tuple[str, SourceSpan], ...] = ()
 
 
 def inspector_of(spec: SpecIR) -> SourceInspector | None:

@@ -133,6 +133,9 @@ def progress_assumptions(spec: SpecIR, claim: Property) -> tuple[ProgressAssumpt
         ProgressAssumption(fairness.name, fairness_text(fairness), is_fairness=True)
         for fairness in fair
     ]
+    for name, span in claim.assumed if isinstance(claim, UncompiledProperty) else ():
+        place = f"the formula at {from_here(span.file)}:{span.line}"
+        found.append(ProgressAssumption(name, place, is_fairness=True))
     if not found:
         found.append(NO_FAIRNESS)
     if claim.faults_stop:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from typing import NamedTuple, Protocol, runtime_checkable
+from typing import Any, NamedTuple, Protocol, runtime_checkable
 
 from .base.kinds import Kind, PropertyKind
 from .inspection import SourceInspector
+from .ltl.formulas import Formula
 from .machine import Machine
 from .values.core import Node, State, Value
 from .values.labels import Label, Transition, Trap
@@ -115,6 +116,23 @@ class FairnessSemantics(Protocol):
         self, fairness_name: str, state: State, after: State
     ) -> list[tuple[Value, ...]]:
         """The cases of a fairness whose formula this step satisfies."""
+
+
+@runtime_checkable
+class TemporalSemantics(Protocol):
+    """The claims that are any formula of temporal logic, and the like in the spec itself."""
+
+    def formula_of(self, property_name: str, arguments: tuple[Value, ...]) -> Formula:
+        """The formula of one case of a claim."""
+
+    def assumed_formulas(self) -> Mapping[str, Formula]:
+        """The formulas that the runs of the spec satisfy beside its fairness, by their names."""
+
+    def atom_holds(self, atom: Any, state: State, after: State | None) -> bool:
+        """The truth of an atom in a state, or on a step. Raises `Trapped`."""
+
+    def atom_text(self, atom: Any) -> str:
+        """An atom in the words of the spec."""
 
 
 def is_untyped(semantics: Semantics | None) -> bool:

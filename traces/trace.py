@@ -38,8 +38,9 @@ def setting_text(value: Setting) -> str:
     return text.lower() if text.isidentifier() and not isinstance(value, Verbatim) else text
 
 
-OF_RUNS = ("eventually", "always_eventually", "eventually_always", "leads_to")
-"""The kinds of claim that only a lasso refutes."""
+TEMPORAL = "temporal"
+OF_RUNS = ("eventually", "always_eventually", "eventually_always", "leads_to", TEMPORAL)
+"""The kinds of claim that a lasso refutes. A finite run can refute only the last."""
 
 PROPERTY_KINDS = (
     "always",
@@ -263,6 +264,8 @@ class Trace:
         if meta.property_kind in ("refinement", "step") and len(self) == 1:
             return f"{meta.property} does not allow the initial state"
         if meta.property_kind in OF_RUNS:
+            if self.loop is None and meta.property_kind == TEMPORAL:
+                return f"{meta.property} is violated by this run, whatever follows"
             if self.loop is None:
                 return f"{meta.property} is not met by the last state"
             return f"{meta.property} is violated by a run that {self.ending}"

@@ -29,7 +29,7 @@ from quorate.reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from quorate.support.omissions import Omission, OmissionKind, as_limits
 from quorate.support.version import VERSION
 from quorate.traces.claims.explanation import explain_violation
-from quorate.traces.trace import Setting, Trace
+from quorate.traces.trace import OF_RUNS, Setting, Trace
 
 from ..catalog.locations import located
 from ..catalog.manifest import DEADLOCK
@@ -308,8 +308,8 @@ def _limits(
         is_unchecked = OmissionKind.UNCHECKED_FORMULA in kinds and not result.stopped_by
         if not (is_unchecked or result.is_open_for(result.assumed)):
             yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
-    elif result.engine in (EXPLORE, PYTHON) and _lassos(result):
-        pass  # lassos are looked for after a complete search
+    elif result.engine in (EXPLORE, PYTHON) and any(v.kind in OF_RUNS for v in result.violations):
+        pass  # these are looked for after a complete search
     elif not result.any_value and any(violation.trace for violation in result.violations):
         beyond = f"states beyond depth {result.depth}"
         yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")

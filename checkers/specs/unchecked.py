@@ -6,10 +6,20 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.language.machine import UncheckedClaim
+from quorate.language.machine import PropertyRule, UncheckedClaim
 from quorate.support.omissions import OmissionKind
 
 from ..result import CheckResult, PropertyVerdict, Verdict
+
+
+def with_parts(result: CheckResult, claims: Iterable[PropertyRule]) -> CheckResult:
+    """A result in which the name of a property holds only if all its parts do."""
+    verdicts = dict(result.properties)
+    for claim in claims:
+        is_kept = verdicts.get(claim.name, PropertyVerdict.HOLDS) is PropertyVerdict.HOLDS
+        if claim.temporal and not is_kept and verdicts.get(claim.part_of) is PropertyVerdict.HOLDS:
+            verdicts[claim.part_of] = PropertyVerdict.INCONCLUSIVE
+    return replace(result, properties=verdicts)
 
 
 def with_unchecked(

@@ -34,7 +34,7 @@ from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import Line
 from quorate.traces.display.printing import printed
 from quorate.traces.display.render import trace_lines
-from quorate.traces.trace import OF_RUNS, Setting, Trace, setting_text
+from quorate.traces.trace import OF_RUNS, TEMPORAL, Setting, Trace, setting_text
 
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
@@ -229,7 +229,8 @@ def _sketched(report: CheckReport, violation: Violation, trace: Trace) -> Iterat
     elif not focus and (violation.kind == "deadlock" or not trace.labels):
         focus = trace.variables
     yield partial(sketch, trace, focus=focus, printed=_printed(report, trace), why=why)
-    if trace.meta.note not in violation.message:
+    # The message of a claim about runs is not shown, and so cannot stand for the note.
+    if trace.meta.note not in violation.message or violation.kind == TEMPORAL:
         yield trace.meta.note
     for assumption in report.result.assumed.get(violation.property, ()):
         yield f"assumes: {assumption}"

@@ -64,7 +64,8 @@ class PropertyKind(Enum):
     ALWAYS: in every reachable state. SOMETIMES: in some reachable state (a witness). STEP: on every
     step (`Var.after` tells the states apart). SOMETIMES_STEP: on some step. ALWAYS_POSSIBLE: from
     every reachable state a state in which it holds can be reached by the actions in `by` alone.
-    The rest are about every fair run: `<>P`, `[]<>P`, `<>[]P` and `when ~> P`.
+    The rest are about every fair run: `<>P`, `[]<>P`, `<>[]P`, `when ~> P`, and any other
+    formula of temporal logic (TEMPORAL), which a finite run may refute too.
     """
 
     ALWAYS = "always"
@@ -76,6 +77,7 @@ class PropertyKind(Enum):
     ALWAYS_EVENTUALLY = "always_eventually"
     EVENTUALLY_ALWAYS = "eventually_always"
     LEADS_TO = "leads_to"
+    TEMPORAL = "temporal"
 
     @property
     def of_runs(self) -> bool:
@@ -85,6 +87,7 @@ class PropertyKind(Enum):
             PropertyKind.ALWAYS_EVENTUALLY,
             PropertyKind.EVENTUALLY_ALWAYS,
             PropertyKind.LEADS_TO,
+            PropertyKind.TEMPORAL,
         )
 
     @property

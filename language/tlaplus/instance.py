@@ -259,6 +259,7 @@ def _outline(semantics: ModuleSemantics) -> SpecOutline:
         formula.name: FairnessFormula(formula.name, formula.is_strong, (), (), formula.span)
         for formula in specification.fairness
     }
+    assumed = tuple((formula.name, formula.span) for formula in specification.assumed)
     claims = (
         UncompiledProperty(
             name=claim.name,
@@ -269,6 +270,7 @@ def _outline(semantics: ModuleSemantics) -> SpecOutline:
             fairness=tuple(fairness) if claim.kind.of_runs else (),
             cases=tuple(map(form.values, claim.cases.values)),
             initially=claim.initially is not None,
+            assumed=assumed if claim.kind.of_runs else (),
         )
         for claim in specification.claims
     )

@@ -13,6 +13,7 @@ from quorate.support.omissions import Omission, OmissionKind, SourceLine
 
 from ..base.diagnostics import Diagnostic
 from ..base.kinds import Kind, SourceSpan
+from ..ltl.formulas import all_of
 from ..machine import (
     Conventions,
     FairnessRule,
@@ -22,10 +23,11 @@ from ..machine import (
     PrunedStep,
     Reduction,
     StepFormula,
+    TemporalRule,
     UncheckedClaim,
 )
 from ..values.labels import Label, Trap, Trapped
-from .core.specification import Action, Claim, Fairness, Specification
+from .core.specification import Action, Atom, Claim, Fairness, Specification
 from .core.terms import Definition, Name, Term
 from .core.values import State, Value
 from .evaluation.errors import EvaluationError
@@ -79,6 +81,7 @@ class ModuleMachine:
             UncheckedClaim(formula.source, formula.reason, _line_of(formula.span))
             for formula in specification.unchecked
         ]
+        self._of_atoms = cache(self._predicate)
         self.rules = _Rules(
             {action.name: self._action(action) for action in specification.actions},
             {claim.name: self._claim(claim) for claim in specification.claims},
@@ -106,7 +109,16 @@ class ModuleMachine:
             when=self._optional(claim.when, claim.cases.names),
             fairness=tuple(fairness.name for fairness in assumed),
             initially=self._optional(claim.initially),
+            temporal=self._temporal(claim) if claim.formulas else None,
+            part_of=claim.source,
         )
+
+    def _temporal(self, claim: Claim) -> TemporalRule:
+        assumed = all_of(conjunct.formula for conjunct in self._specification.assumed)
+        return TemporalRule(claim.formulas, assumed, self._predicate_of)
+
+    def _predicate_of(self, atom: Atom) -> tuple[Predicate, tuple[Value, ...]]:
+        return self._of_atoms(atom.term, atom.names), atom.values
 
     def _fairness(self, fairness: Fairness) -> FairnessRule:
         names = fairness.cases.names

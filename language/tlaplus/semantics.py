@@ -9,9 +9,10 @@ from functools import cache, cached_property, lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..base.kinds import Kind
+from ..ltl.formulas import Formula
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
-from .core.specification import Action, Fairness, Specification
+from .core.specification import Action, Atom, Fairness, Specification
 from .core.terms import Name, Term
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
@@ -234,6 +235,23 @@ class ModuleSemantics:
         names = fairness.cases.names
         cases = map(self.form.values, fairness.cases.values)
         return [case for case in cases if self.is_true(term, state, after, names, case)]
+
+    def formula_of(self, property_name: str, arguments: tuple[Value, ...]) -> Formula:
+        """See `TemporalSemantics`."""
+        claim = self._claims[property_name]
+        return claim.formulas[claim.cases.values.index(tuple(map(exact_value, arguments)))]
+
+    def assumed_formulas(self) -> Mapping[str, Formula]:
+        """See `TemporalSemantics`."""
+        return {conjunct.name: conjunct.formula for conjunct in self.specification.assumed}
+
+    def atom_holds(self, atom: Atom, state: State, after: State | None) -> bool:
+        """See `TemporalSemantics`."""
+        return self.is_true(atom.term, state, after, atom.names, self.form.values(atom.values))
+
+    def atom_text(self, atom: Atom) -> str:
+        """See `TemporalSemantics`."""
+        return self.inspector.atom_text(atom)
 
     def printed(self, state: State, label: Label | None) -> str:
         """See `OutlineSemantics`."""

@@ -12,15 +12,16 @@ from functools import cached_property, partial
 from itertools import islice
 
 from quorate.language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
+from quorate.language.ltl.runs import Run
 from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
-from quorate.language.semantics import FairnessSemantics, Semantics
+from quorate.language.semantics import FairnessSemantics, Semantics, TemporalSemantics
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.language.values.universe import Universe
 from quorate.support.omissions import Omission, OmissionKind
 
 from ..formatting import call_text, step_text
-from ..trace import AT_THE_END, Trace
+from ..trace import AT_THE_END, TEMPORAL, Trace
 
 Obligations = dict[FairnessObligation, Label]
 """Conditions that one declaration of fairness stands for, each with a step that would meet it."""
@@ -50,8 +51,11 @@ def judge_lasso(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     """Check that a trace closes its loop, violates its claim and meets the claim's assumptions.
 
     The steps are known to be valid, and `meta.property` is a claim of progress of the spec.
+    A temporal formula needs no loop if the trace refutes it whatever follows.
     """
     name = trace.meta.property
+    if trace.loop is None and trace.meta.property_kind == TEMPORAL:
+        return _judge_finite_run(trace, semantics, ir, universe)
     if trace.loop is None:
         return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
     if not trace.is_lasso:
@@ -65,6 +69,28 @@ def judge_lasso(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     except Trapped as trapped:
         return LassoVerdict(None, f"{name} has no value on this run: {trapped.trap.message}")
     return LassoVerdict(False, f"{name} holds on this run")
+
+
+def _judge_finite_run(
+    trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe
+) -> LassoVerdict:
+    name = trace.meta.property
+    claim = next(item for item in ir.properties if item.name == name)
+    try:
+        for arguments, _, _ in cases(claim, universe):
+            if reason := _refutation(trace, semantics, arguments):
+                return LassoVerdict(True, reason, arguments)
+    except Trapped as trapped:
+        return LassoVerdict(None, f"{name} has no value on this run: {trapped.trap.message}")
+    return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
+
+
+def _refutation(trace: Trace, semantics: Semantics, arguments: tuple[Value, ...]) -> str:
+    """Describe how a trace refutes a case of its temporal formula; empty if it does not."""
+    assert isinstance(semantics, TemporalSemantics)
+    formula = semantics.formula_of(trace.meta.property, arguments)
+    run = Run(trace.states, trace.loop, semantics.atom_holds)
+    return run.reason(formula, semantics.atom_text) if run.refutes(formula) else ""
 
 
 def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
@@ -137,6 +163,8 @@ class LassoCycle:
 
     def failure(self, arguments: tuple[Value, ...]) -> str:
         """Describe how the claim fails for these arguments; empty if it holds."""
+        if self.claim.kind is PropertyKind.TEMPORAL:
+            return _refutation(self.trace, self.semantics, arguments)
         name = self.claim.name
         states = self.trace.states
         start = self.places.start
@@ -176,7 +204,21 @@ class LassoCycle:
             for at, label, pause in self._passed_over(fairness):
                 if fairness.strong or pause is None:
                     return _unfair(fairness, at, label, pause)
+        for name, reason in self._against_assumed().items():
+            if reason:
+                return LassoVerdict(False, f"the run is not fair ({name}): {reason}")
         return None
+
+    def _against_assumed(self) -> dict[str, str]:
+        """For each temporal formula that the spec assumes, how the run refutes it, if it does."""
+        semantics = self.semantics
+        if not isinstance(semantics, TemporalSemantics):
+            return {}
+        run = Run(self.trace.states, self.trace.loop, semantics.atom_holds)
+        return {
+            name: run.reason(formula, semantics.atom_text) if run.refutes(formula) else ""
+            for name, formula in semantics.assumed_formulas().items()
+        }
 
     def _formula(self, fairness: Fairness) -> _FairFormula | None:
         semantics = self.semantics
@@ -222,7 +264,9 @@ class LassoCycle:
                 told = list(formula.excuses())
             idle = f"none of its steps can change anything {where}"
             yield f"{fairness.name}: {'; '.join(told) or idle}"
-        if not self.fairness:
+        assumed = self._against_assumed()
+        yield from (f"{name}: the formula holds on this run" for name in assumed)
+        if not (self.fairness or assumed):
             yield "the claim assumes no fairness, so no step has to be taken"
         elif self.trace.stops and (free := self.enabled[self.places.start]):
             actions = ", ".join(dict.fromkeys(one.action for one in free))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from quorate.language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from quorate.language.ir.nodes import Property, PropertyKind, Refinement, SpecIR, TrapKind
 from quorate.language.outline import judges_start
 from quorate.language.progress import cases
 from quorate.language.semantics import Semantics
@@ -66,6 +66,8 @@ def _of_refinement(
 def _of_property(
     item: Property, arguments: tuple[Value, ...], semantics: Semantics, states: Sequence[State]
 ) -> tuple[bool | None, ...]:
+    if item.kind is PropertyKind.TEMPORAL:  # Only a whole run gives it a value.
+        return (None,) * len(states)
     values: list[bool | None] = []
     for index, state in enumerate(states):
         try:

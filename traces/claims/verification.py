@@ -9,11 +9,12 @@ from functools import partial
 
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.evaluation.traps import is_limit
-from quorate.language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from quorate.language.ir.nodes import Property, PropertyKind, Refinement, SpecIR, TrapKind
 from quorate.language.ir.walk import state_read
+from quorate.language.ltl.formulas import Operator, atoms_of
 from quorate.language.outline import inspector_of, judges_start, semantics_of
 from quorate.language.progress import cases
-from quorate.language.semantics import FairnessSemantics, Semantics
+from quorate.language.semantics import FairnessSemantics, Semantics, TemporalSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap, Trapped
 from quorate.language.values.universe import Universe
@@ -94,6 +95,11 @@ def trapping_property(
         or (is_initial and judges_start(item))
     ]
     tries += [(one.name, partial(semantics.abstract, one.name, where)) for one in refinements]
+    tries += [
+        (item.name, partial(_atoms, semantics, item, universe, state, after))
+        for item in properties
+        if item.kind is PropertyKind.TEMPORAL
+    ]
     if after is None:
         for item in properties:
             tries += [(item.name, partial(_conditions, semantics, item, state, universe))]
@@ -106,10 +112,22 @@ def trapping_property(
     return None
 
 
+def _atoms(
+    semantics: Semantics, item: Property, universe: Universe, state: State, after: State | None
+) -> None:
+    """Evaluate the predicates of a temporal formula, or else its actions. Raises `Trapped`."""
+    assert isinstance(semantics, TemporalSemantics)
+    formulas = [semantics.formula_of(item.name, case.arguments) for case in cases(item, universe)]
+    for formula in (*formulas, *semantics.assumed_formulas().values()):
+        for atom, kind in atoms_of(formula).items():
+            if (kind is Operator.ACTION) is (after is not None) and after != state:
+                semantics.atom_holds(atom, state, after)
+
+
 def _conditions(semantics: Semantics, item: Property, state: State, universe: Universe) -> None:
     """Evaluate `when`, `once`, goal and fairness of a claim of progress. Raises `Trapped`."""
     for arguments, _, _ in cases(item, universe):
-        if item.kind.of_runs:
+        if item.kind.of_runs and item.kind is not PropertyKind.TEMPORAL:
             semantics.holds(item.name, state, arguments=arguments)
         if item.when is not None:
             semantics.demands(item.name, state, arguments=arguments)
@@ -325,7 +343,7 @@ def _reachable(
 
 def _lasso(subject: _TraceUnderCheck) -> ClaimVerdict:
     found = lassos.judge_lasso(subject.trace, subject.semantics, subject.ir, subject.universe)
-    if not found.answer:
+    if not (found.answer and subject.trace.is_lasso):
         return ClaimVerdict(found.answer, found.reason)
     return ClaimVerdict(True, f"{found.reason}; the run {subject.trace.ending}, and is fair")
 

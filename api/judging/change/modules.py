@@ -115,6 +115,8 @@ def _reading(specification: Specification) -> _Reading:
         formulas["Fairness", fairness.name] = formula(
             "", replace(fairness, name=""), fairness.span, *steps
         )
+    for assumed in specification.assumed:
+        formulas["Fairness", assumed.name] = formula("", assumed.formula, assumed.span, *steps)
     view = module.view if specification.view else None
     for bound in filter(
         None, (*module.constraints, *module.action_constraints, view, module.symmetry)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.checkers.errors import InternalDisagreement
-from quorate.checkers.result import SWARM, CheckResult, SecondOpinion, Verdict
+from quorate.checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion, Verdict
 from quorate.checkers.specs.cpython.check import UNDER_VIEW
 from quorate.checkers.specs.second_opinion.background import BackgroundComparison
 from quorate.checkers.specs.second_opinion.budgets import budget
@@ -38,6 +38,7 @@ class CompiledSearch:
     quiet: bool
 
     def __post_init__(self) -> None:
+        self._deadline = Deadline(self.limits.time_limit)
         self._seconds = budget(self.limits.confirm)
         self._names = tuple(claim.name for claim in self.compiled.ir.properties)
 
@@ -113,11 +114,23 @@ class CompiledSearch:
         asked = self.settings.properties
         wanted = [name for name in machine.rules.claims if asked is None or name in asked]
         left = [name for name in wanted if name not in self._names]
+        formulas = tuple(name for name in left if machine.rules.claims[name].temporal)
         if self.engine != EXPLORE:
-            result = results.left_open(result, left, "this engine cannot judge its fairness")
+            why = "this engine cannot judge " + ("it" if formulas else "its fairness")
+            result = results.left_open(result, left, why)
             result = result.omitting(*OmissionKind.UNJUDGED_PROPERTY.each(left))
             return results.completed(result, machine, asked)
         is_reduced = bool(self.settings.symmetry) and not result.symmetry_obstacles
         if reduction := machine.reduction(symmetry=is_reduced):
             result = result.omitting(*reduction.assumptions)
+        is_complete = not (result.violations or result.stopped_by or result.cut_short)
+        if formulas and is_complete and machine.reduction(symmetry=False) is None:
+            result = results.with_formulas(result, self._of_formulas(formulas), formulas)
+            left = [name for name in left if name not in formulas]
         return results.completed(results.left_open(result, left, UNDER_VIEW), machine, asked)
+
+    def _of_formulas(self, names: tuple[str, ...]) -> CheckResult:
+        """Search again with the plain engine, which alone has the automata of temporal formulas."""
+        settings = replace(self.settings, properties=names, symmetry=False, deadlock=False)
+        limits = self.limits.within(self._deadline)
+        return answer(PYTHON, self.model, self.original, settings, limits, quiet=self.quiet)

@@ -35,8 +35,8 @@ from ...result import (
     unreached,
 )
 from .. import growth
-from ..unchecked import with_unchecked
-from . import cycles
+from ..unchecked import with_parts, with_unchecked
+from . import cycles, product
 from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
 
 DEEPEST = 10_000
@@ -103,6 +103,7 @@ def check(
             covered=_ONLY_ASSUMPTIONS,
             omissions=tuple(machine.omissions()),
         )
+    result = with_parts(result, machine.rules.claims.values())
     return with_unchecked(result, machine.unchecked, properties)
 
 
@@ -230,15 +231,16 @@ class _CPythonModelCheck:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
 
     def _answer(self, claim: PropertyRule) -> cycles.LivenessVerdict:
+        answer = product.answer if claim.temporal else cycles.answer
         if self._search.reduction is None:
-            return cycles.answer(self._search, claim)
+            return answer(self._search, claim)
         if self._machine.reduction(symmetry=False) is not None:
             return cycles.LivenessVerdict(open=UNDER_VIEW)
         whole, stop = self._without_symmetry
         if stop or whole.failures:
             why = stop or "a step fails there: use --no-symmetry"
             return cycles.LivenessVerdict(open=f"it needs a search without symmetry, and {why}")
-        found = cycles.answer(whole, claim)
+        found = answer(whole, claim)
         return found._replace(finding=found.finding and whole.detached(found.finding))
 
     @cached_property

@@ -20,6 +20,7 @@ from .step_fairness import FairnessFailure, Obligation
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
 
+EMPTY_CLAIM = "the claim is empty: no run satisfies its assumptions"
 _RAISE = "raise the bound, let the goal include reaching it"
 
 
@@ -36,17 +37,22 @@ class LivenessVerdict(NamedTuple):
     remark: str = ""
 
 
-class _ClaimRaised(Exception):
+class ClaimRaised(Exception):
     """A method of a claim has raised. The argument is the finding."""
 
 
 def answer(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdict:
     """Judge a claim of progress or an `always_possible`. Raises LimitReached."""
+    if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
+        return trapping(lambda: _in_reach(search, claim))
+    return trapping(lambda: _LivenessCheck(search, claim).answer())
+
+
+def trapping(judge: Callable[[], LivenessVerdict]) -> LivenessVerdict:
+    """The verdict of a judge, or the run to a claim or a fairness that has no value."""
     try:
-        if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
-            return _in_reach(search, claim)
-        return _LivenessCheck(search, claim).answer()
-    except _ClaimRaised as failure:
+        return judge()
+    except ClaimRaised as failure:
         return LivenessVerdict(failure.args[0])
     except FairnessFailure as failure:
         path = PathToState(failure.state)
@@ -64,7 +70,7 @@ def _where(
                 found.add(at)
         except Trapped as trapped:
             finding = EvidenceRun(claim.name, "trap", PathToState(at), trapped.trap)
-            raise _ClaimRaised(finding) from None
+            raise ClaimRaised(finding) from None
         search.require_limits()
     return found
 
@@ -208,8 +214,7 @@ class _LivenessCheck:
         if not (bounds or any(self._fair_parts(everything))):
             advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
             advice = "weaken the fairness" if self._formulas else advice
-            why = "the claim is empty: no run satisfies its assumptions"
-            return LivenessVerdict(open=f"{why}; {advice}", fair_run=False)
+            return LivenessVerdict(open=f"{EMPTY_CLAIM}; {advice}", fair_run=False)
         return LivenessVerdict(fair_run=True, remark="" if asked else NEVER_TRUE)
 
     def _wait_at_bound(self, asked: bool) -> str:
@@ -255,7 +260,7 @@ class _LivenessCheck:
         todo = [states & self._settled]
         while todo:
             inside = todo.pop()
-            for part in _components(inside, self._repeatable.__getitem__):
+            for part in components(inside, self._repeatable.__getitem__):
                 self._search.require_limits()
                 if len(part) == 1 and self._formulas and self._formulas.forbids_stuttering(*part):
                     continue
@@ -324,7 +329,7 @@ class _LivenessCheck:
                     queue.append(to)
 
 
-def _components(states: set[int], targets: Callable[[int], Iterable[int]]) -> Iterator[set[int]]:
+def components(states: set[int], targets: Callable[[int], Iterable[int]]) -> Iterator[set[int]]:
     """The strongly connected components among some states (Tarjan 1972), without recursion."""
     low: dict[int, float] = {}
     stack: list[int] = []

@@ -8,7 +8,7 @@ from dataclasses import replace
 from quorate.language.instance import Instance
 from quorate.language.outline import SpecOutline
 from quorate.traces.claims import lassos
-from quorate.traces.trace import TraceMeta, stored
+from quorate.traces.trace import OF_RUNS, TraceMeta, stored
 
 from ...errors import InternalDisagreement
 from ...result import PYTHON, CheckResult, Violation
@@ -54,10 +54,11 @@ def search_under_cpython(
 
 def _explained(violation: Violation, instance: Instance) -> Violation:
     trace = violation.trace
-    if trace is None or trace.loop is None:
+    if trace is None or trace.meta.property_kind not in OF_RUNS:
         return violation
     found = lassos.judge_lasso(trace, instance.reference(), instance.ir, instance.universe)
     if not found.answer:
         raise InternalDisagreement(f"{PYTHON} says that {trace.claim}, but {found.reason}")
-    trace = replace(trace, meta=replace(trace.meta, note=found.note))
+    note = found.note if trace.is_lasso else found.reason
+    trace = replace(trace, meta=replace(trace.meta, note=note))
     return replace(violation, trace=trace, message=f"{trace.claim}: {found.reason}")

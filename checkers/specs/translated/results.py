@@ -10,13 +10,14 @@ from quorate.language.instance import Instance
 from quorate.language.machine import Machine, MachineState
 from quorate.language.translated import TranslatedInstance
 from quorate.support.omissions import OmissionKind
+from quorate.traces.trace import OF_RUNS, Trace
 
 from ...errors import InternalDisagreement
 from ...result import CheckResult, PropertyVerdict, Verdict, Violation, conclusion, remark_lines
 from ..confirmation import TraceConfirmer
 from ..cpython.search import CPythonStateSearch, PythonSearchLimits
 from ..second_opinion.plain_search import search_under_cpython
-from ..unchecked import with_unchecked
+from ..unchecked import with_parts, with_unchecked
 
 _DEADLOCK = "deadlock"
 
@@ -118,6 +119,29 @@ def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[st
     )
 
 
+def with_formulas(compiled: CheckResult, plain: CheckResult, names: Sequence[str]) -> CheckResult:
+    """The result of a complete compiled search, with the plain engine's on temporal formulas."""
+    reasons = [compiled.reason, plain.reason]
+    if plain.stopped_by and not plain.interrupted:
+        why = f"it needs a search without compiled code, and {plain.stopped_by}"
+        reasons[1:] = remark_lines((name, why) for name in names)
+    verdict, reason = conclusion(plain.violations, *reasons)
+    verdicts = {name: plain.properties[name] for name in names}
+    undecided = [name for name in names if verdicts[name] is PropertyVerdict.INCONCLUSIVE]
+    return replace(
+        compiled,
+        verdict=verdict,
+        reason=reason,
+        stopped_by=plain.stopped_by if plain.interrupted else "",
+        seconds=compiled.seconds + plain.seconds,
+        peak_memory_bytes=plain.peak_memory_bytes,
+        properties={**compiled.properties, **verdicts},
+        violations=plain.violations,
+        open_for=() if plain.violations else (*compiled.open_for, *undecided),
+        fair_runs={**compiled.fair_runs, **plain.fair_runs},
+    )
+
+
 def left_open(result: CheckResult, names: Sequence[str], why: str) -> CheckResult:
     """The result with further claims, which were not judged."""
     undecided = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
@@ -128,13 +152,18 @@ def left_open(result: CheckResult, names: Sequence[str], why: str) -> CheckResul
     return replace(result, verdict=verdict, reason=reason, open_for=tuple(names))
 
 
+def _follows_search(trace: Trace | None) -> bool:
+    """True for a counterexample that is only looked for after a complete search."""
+    return trace is not None and trace.meta.property_kind in OF_RUNS
+
+
 def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None) -> CheckResult:
     """The result with all that the machine knows and the translation does not."""
     claims = machine.rules.claims
     verdicts = dict(result.properties)
     if machine.has_assertions():
         traces = [found.trace for found in result.violations]
-        is_complete = not result.stopped_by and all(trace and trace.is_lasso for trace in traces)
+        is_complete = not result.stopped_by and all(map(_follows_search, traces))
         usual = PropertyVerdict.HOLDS if is_complete else PropertyVerdict.INCONCLUSIVE
         verdicts.setdefault(ASSERTIONS, usual)
     outdated = [OmissionKind.UNASKED_PROPERTY]
@@ -155,4 +184,4 @@ def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None
         ),
         shortest_runs=(),
     )
-    return with_unchecked(result, machine.unchecked, asked)
+    return with_unchecked(with_parts(result, claims.values()), machine.unchecked, asked)

@@ -113,8 +113,10 @@ def restricted(
     """The parts that a search needs. Others cannot keep the module from being compiled.
 
     Progress is left out under a view, and if the search cannot judge its fairness.
+    A formula that needs an automaton is always left to the evaluator.
     """
     claims = [claim for claim in specification.claims if names is None or claim.name in names]
+    claims = [claim for claim in claims if not claim.formulas]
     if (specification.view and view) or (specification.fairness and not fairness):
         claims = [claim for claim in claims if not claim.kind.of_runs]
     needs_fairness = any(claim.kind.of_runs for claim in claims)
@@ -124,6 +126,7 @@ def restricted(
         fairness=specification.fairness if needs_fairness else (),
         symmetry=specification.symmetry if symmetry else (),
         view=specification.view if view else None,
+        assumed=(),
     )
 
 

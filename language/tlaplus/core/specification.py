@@ -8,6 +8,7 @@ from pathlib import Path
 
 from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
+from ...ltl.formulas import Formula
 from .order import ValueOrder
 from .terms import Builtin, Definition, Name, Term, Variable
 from .values import ModelValue, Value
@@ -70,10 +71,33 @@ class Cases:
 
 
 @dataclass(frozen=True, eq=False)
+class Atom:
+    """A predicate or an `<<A>>_v` in a temporal formula, with the values of its free names.
+
+    The `term` is the `written` one within the local definitions around it.
+    """
+
+    term: Term
+    written: Term
+    names: tuple[Name, ...]
+    values: tuple[Value, ...]
+
+
+@dataclass(frozen=True, eq=False)
+class AssumedFormula:
+    """A temporal conjunct of the specification other than `[][Next]_v`, `WF` and `SF`."""
+
+    name: str
+    formula: Formula
+    span: SourceSpan
+
+
+@dataclass(frozen=True, eq=False)
 class Claim:
     """An invariant, or a part of the property `source`. Only a claim of progress has `cases`.
 
     A claim about steps may also say what holds `initially`, as a refinement does.
+    The `predicate` of the kind TEMPORAL is not evaluated: `formulas` has it for each case.
     """
 
     name: str
@@ -84,6 +108,7 @@ class Claim:
     when: Term | None = None
     initially: Term | None = None
     cases: Cases = Cases()
+    formulas: tuple[Formula, ...] = ()
 
 
 @dataclass(frozen=True, eq=False)
@@ -132,3 +157,4 @@ class Specification:
     action_constraint: Term | None = None
     view: Term | None = None
     symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()
+    assumed: tuple[AssumedFormula, ...] = ()

@@ -7,7 +7,11 @@ from dataclasses import replace
 
 from ...base.diagnostics import Code, Diagnostic, DiagnosticSink, SpecErrors
 from ...base.kinds import PropertyKind, SourceSpan
+from ...ltl import formulas as ltl
+from ...ltl.automata import Automata, AutomatonTooLarge
+from ...ltl.formulas import Formula
 from ..core.specification import (
+    AssumedFormula,
     Cases,
     Claim,
     ConfiguredModule,
@@ -22,6 +26,7 @@ from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
 from .actions import actions_of
+from .atoms import FormulaReader, UnsupportedFormula
 from .enabling import enabling_action, rewrite_enabled
 from .naming import unique
 from .permutations import group_of
@@ -42,9 +47,9 @@ _LEVELS = {
     Level.TEMPORAL: "is a temporal formula",
 }
 
-_OTHER_FORM = "the formula is none of []P, [][A]_v, <>P, []<>P, <>[]P and P ~> Q"
-_CLAIMED_FAIRNESS = "WF and SF can be assumed, but not checked"
-_OTHER_CONJUNCT = "a temporal conjunct of the specification is none of [][Next]_v, WF and SF"
+_TOO_LARGE = "its automaton is too large; split the formula, or use smaller sets in it"
+_EXCLUDES_RUNS = "invariants and steps are checked without this conjunct of the specification"
+_UNKNOWN_CONJUNCT = "it rests on this conjunct of the specification, which cannot be assumed"
 _ONE_BEHAVIOUR = "give it a SPECIFICATION, or both INIT and NEXT"
 _POSTCONDITION = "a POSTCONDITION is not evaluated"
 
@@ -69,7 +74,11 @@ class _Reader:
         self._fairness: list[Fairness] = []
         self._unchecked: list[UncheckedFormula] = []
         self._unknown: list[Conjunct] = []
-        """The conjuncts of the specification that the search does not follow."""
+        """The conjuncts of the specification that cannot be assumed."""
+        self._confining: list[Conjunct] = []
+        """Its conjuncts of the form `[]P`."""
+        self._assumed: list[AssumedFormula] = []
+        self._formulas = FormulaReader(module, evaluator, self._uses)
 
     def specification(self) -> Specification:
         module = self._module
@@ -95,13 +104,13 @@ class _Reader:
             constraint=_all_of(module.constraints),
             action_constraint=_all_of(module.action_constraints),
             view=call_of(module.view) if module.view else None,
+            assumed=tuple(self._assumed),
         )
         if module.symmetry is not None:
             generators = self._value(call_of(module.symmetry))
             found = replace(found, symmetry=group_of(generators, module.symmetry, module.order))
-        for conjunct in self._unknown:
-            if conjunct.form is Form.ALWAYS:
-                found = _confined(found, conjunct.for_all_cases())
+        for conjunct in self._confining:
+            found = _confined(found, conjunct.for_all_cases())
         return found
 
     def _checked_formulas(self) -> list[Term]:
@@ -207,14 +216,43 @@ class _Reader:
             elif conjunct.form in _FAIRNESS:
                 self._fairness.append(_fairness_of(conjunct, cases, self._module))
             else:
-                self._unknown.append(conjunct)
-                self._leave_unchecked(definition, _OTHER_CONJUNCT, conjunct.span)
+                self._assume(definition, conjunct, cases)
         if not (starts and relations):
             missing = "initial predicate" if relations else "conjunct of the form [][Next]_vars"
             message = f"the specification {definition.name} has no {missing}"
             advice = "write it as Init /\\ [][Next]_vars"
             raise _error(Code.DECLARATION, message, definition.span, advice)
         return joined(AND, starts), relations[0]
+
+    def _assume(self, source: Definition, conjunct: Conjunct, cases: Cases) -> None:
+        """Note a temporal conjunct of the specification, for the claims about whole runs."""
+        if conjunct.form is Form.ALWAYS:
+            self._confining.append(conjunct)
+        try:
+            formula = ltl.all_of(self._read(conjunct, cases))
+            self._require_automata(ltl.TRUE, formula)
+        except UnsupportedFormula as refusal:
+            self._unknown.append(conjunct)
+            self._leave_unchecked(source, str(refusal), conjunct.span)
+            return
+        names = [assumed.name for assumed in self._assumed]
+        *_, name = unique([*names, f"{source.name}_line_{conjunct.span.line}"])
+        self._assumed.append(AssumedFormula(name, formula, conjunct.span))
+        if not ltl.is_liveness(formula):
+            self._leave_unchecked(source, _EXCLUDES_RUNS, conjunct.span)
+
+    def _read(self, conjunct: Conjunct, cases: Cases) -> Iterator[Formula]:
+        """Yield the formula of a conjunct for each case. Raises UnsupportedFormula."""
+        term = conjunct.for_one_case(conjunct.formula())
+        for values in cases.values:
+            yield self._formulas.formula(term, cases.names, values)
+
+    def _require_automata(self, claim: Formula, *assumed: Formula) -> None:
+        """Raise UnsupportedFormula now, and not after the search, if automata are too large."""
+        try:
+            Automata(claim, ltl.all_of([*(known.formula for known in self._assumed), *assumed]))
+        except AutomatonTooLarge:
+            raise UnsupportedFormula(_TOO_LARGE) from None
 
     def _check_subscript(self, subscript: Term) -> None:
         """Warn of variables that a stuttering step may change. Like TLC, we keep them."""
@@ -230,8 +268,10 @@ class _Reader:
         ]
         for source in dict.fromkeys(self._module.properties):
             parts = self._parts_of(source)
+            # Stored traces name the simple parts, so the others do not change their names.
+            is_numbered = len([part for part in parts if not part.formulas] or parts) > 1
             for number, part in enumerate(parts, 1):
-                name = source.name if len(parts) == 1 else f"{source.name}_{number}"
+                name = f"{source.name}_{number}" if is_numbered or number > 1 else source.name
                 claims.append(replace(part, name=name))
         # The check for deadlocks has its name among those of the claims.
         _, *names = unique(["deadlock", *(claim.name for claim in claims)])
@@ -239,20 +279,39 @@ class _Reader:
         return tuple(replace(claim, name=name) for claim, name in named)
 
     def _parts_of(self, source: Definition) -> list[Claim]:
-        """One claim for all the safety in a property, and one for each formula of progress."""
+        """One claim for all the simple safety in a property, and one for each other conjunct."""
         conjuncts = list(self._conjuncts(source))
         safety = [conjunct for conjunct, _ in conjuncts if conjunct.form in _SAFETY]
-        claims = [_safety_claim(source, safety)] if safety or not conjuncts else []
+        simple = [_safety_claim(source, safety)] if safety or not conjuncts else []
+        others = []
         for conjunct, cases in conjuncts:
-            if conjunct.form in _FAIRNESS:
-                self._leave_unchecked(source, _CLAIMED_FAIRNESS, conjunct.span)
-            elif conjunct.form is Form.OTHER:
-                self._leave_unchecked(source, _OTHER_FORM, conjunct.span)
-            elif conjunct.form in _PROGRESS and self._unknown:
-                self._leave_unchecked(source, _OTHER_CONJUNCT, self._unknown[0].span)
-            elif conjunct.form in _PROGRESS:
-                claims.append(_progress_claim(source, conjunct, cases))
-        return claims
+            if conjunct.form in _SAFETY:
+                continue
+            if self._unknown:
+                self._leave_unchecked(source, _UNKNOWN_CONJUNCT, self._unknown[0].span)
+            elif conjunct.form in _PROGRESS and not self._assumed:
+                simple.append(_progress_claim(source, conjunct, cases))
+            else:
+                try:
+                    others.append(self._temporal_claim(source, conjunct, cases))
+                except UnsupportedFormula as refusal:
+                    self._leave_unchecked(source, str(refusal), conjunct.span)
+        return [*simple, *others]
+
+    def _temporal_claim(self, source: Definition, conjunct: Conjunct, cases: Cases) -> Claim:
+        formulas = []
+        for formula in self._read(conjunct, cases):
+            self._require_automata(formula)
+            formulas.append(formula)
+        return Claim(
+            source.name,
+            source.name,
+            PropertyKind.TEMPORAL,
+            conjunct.for_one_case(conjunct.formula()),
+            conjunct.span,
+            cases=cases,
+            formulas=tuple(formulas),
+        )
 
 
 def _all_of(definitions: Sequence[Definition]) -> Term | None:
@@ -306,6 +365,9 @@ def _confined(specification: Specification, condition: Term) -> Specification:
     """Keep the claims from failing in runs that a conjunct `[]P` of the specification excludes."""
     claims = []
     for claim in specification.claims:
+        if claim.kind.of_runs:  # It assumes the conjunct.
+            claims.append(claim)
+            continue
         reached = applied("'", condition) if claim.kind.of_steps else condition
         predicate = applied("=>", reached, claim.predicate)
         initially = claim.initially and applied("=>", condition, claim.initially)

@@ -1,4 +1,4 @@
-"""Reads a temporal formula as a conjunction of the forms that the engines can check."""
+"""Reads a temporal formula as a conjunction, and finds the forms that need no automaton."""
 
 from __future__ import annotations
 
@@ -28,6 +28,13 @@ class Form(Enum):
 
 
 _DISTRIBUTIVE = Form.INITIALLY, Form.ALWAYS, Form.EVENTUALLY_ALWAYS
+_OPERATORS = {
+    Form.ALWAYS: ("[]",),
+    Form.EVENTUALLY: ("<>",),
+    Form.ALWAYS_EVENTUALLY: ("[]", "<>"),
+    Form.EVENTUALLY_ALWAYS: ("<>", "[]"),
+    Form.STEP: ("[]",),
+}
 _DUALS = {AND: OR, OR: AND, "[]": "<>", "<>": "[]"}
 
 
@@ -56,6 +63,18 @@ class Conjunct:
         r"""The names that `\A` binds."""
         bindings = (scope for scope in self.scopes if isinstance(scope, Binding))
         return tuple(name for scope in bindings for bound in scope.bounds for name in bound.names)
+
+    def formula(self) -> Term:
+        """The `term` with its temporal operators and its `when`, but without its scopes."""
+        term = self.term
+        if self.form in (Form.WEAK_FAIRNESS, Form.STRONG_FAIRNESS):
+            return Builtin(self.form.value, tuple(terms.subterms(term)), term.span)
+        operators = _OPERATORS.get(self.form, ())
+        for operator in operators[1:]:
+            term = applied(operator, term)
+        if self.when:
+            term = applied("=>", self.when, term)
+        return applied(operators[0], term) if operators else term
 
     def for_one_case(self, term: Term) -> Term:
         """A term with the local definitions around it. The `names` stay free."""
@@ -113,21 +132,21 @@ def _of_action(conjunct: Conjunct) -> Conjunct:
             return replace(conjunct, form=Form.STEP)
         case Form.INITIALLY | Form.ALWAYS, Builtin("WF_" | "SF_") as term if conjunct.when is None:
             return replace(conjunct, form=Form(term.name), term=replace(term, name="<<>>_"))
-    return replace(conjunct, form=Form.OTHER)
+    return replace(conjunct, form=Form.OTHER, term=conjunct.formula(), when=None)
 
 
 def _parts(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
     """Simpler conjuncts that mean the same, or none."""
     term = conjunct.term
-    if simpler := _rewritten(term):
+    if simpler := rewritten(term):
         return [conjunct.at(simpler)]
     match term:
         case Let():
             return [conjunct.at(term.body, term)]
         case Builtin("/\\") if conjunct.form in _DISTRIBUTIVE:
             return [conjunct.at(part) for part in term.arguments]
-        case Binding(Binder.FORALL) if conjunct.form in _DISTRIBUTIVE and _is_fixed(term, uses):
-            return [conjunct.at(term.body, term)]
+        case Binding(Binder.FORALL) if conjunct.form in _DISTRIBUTIVE:
+            return [conjunct.at(term.body, term)] if has_constant_domains(term, uses) else []
         case Builtin("[]", (inner,)) if conjunct.when is None:
             is_first = conjunct.form in (Form.INITIALLY, Form.ALWAYS)
             form = Form.ALWAYS if is_first else Form.EVENTUALLY_ALWAYS
@@ -141,7 +160,8 @@ def _parts(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
     return []
 
 
-def _is_fixed(binding: Binding, uses: UseTable) -> bool:
+def has_constant_domains(binding: Binding, uses: UseTable) -> bool:
+    """True if each name of a quantifier ranges over a constant set."""
     domains = [bound.domain for bound in binding.bounds]
     return all(domain and uses.of(domain).level is Level.CONSTANT for domain in domains)
 
@@ -172,7 +192,7 @@ def _gathered(conjunct: Conjunct, uses: UseTable) -> list[Conjunct]:
     return [replace(conjunct, term=goal if Form.ALWAYS in forms else applied("[]", goal))]
 
 
-def _rewritten(term: Term) -> Term | None:
+def rewritten(term: Term) -> Term | None:
     """An equivalent term with a more basic operator at its top, if there is one."""
     match term:
         case Call() if not term.definition.is_recursive:
@@ -214,5 +234,5 @@ def _opposite(term: Term) -> Term | None:
             return replace(term, binder=dual, body=negated(term.body))
         case Let():
             return replace(term, body=negated(term.body))
-    simpler = _rewritten(term)
+    simpler = rewritten(term)
     return simpler and negated(simpler)

@@ -11,7 +11,7 @@ from functools import lru_cache
 from ...inspection import FalseFormula, ReadValue, Site
 from ...values.labels import Label
 from ...values.tla import entries_of, entry_name, for_reading
-from ..core.specification import Specification
+from ..core.specification import Atom, Specification
 from ..core.terms import Builtin, Term
 from ..core.values import State, Value
 from ..evaluation.errors import EvaluationError
@@ -23,7 +23,7 @@ from .conjuncts import Descent
 from .guards import ActionWalk, Obstacle
 from .reads import places_read
 from .scopes import PartEvaluator, Scope
-from .texts import quoted, text_at
+from .texts import quoted, text_at, text_of_term
 
 _MOST_GUARDS = 8
 
@@ -85,6 +85,13 @@ class ModuleInspector:
             elif not self._parts.uses.of(argument).variables:  # Others are among the reads.
                 with contextlib.suppress(EvaluationError):
                     yield name.text, self._shown(self._parts.value(argument, scope))
+
+    def atom_text(self, atom: Atom) -> str:
+        """An atom of a temporal formula, with the values of its bound names."""
+        bound = zip(atom.names, atom.values, strict=True)
+        values = ", ".join(f"{name.text} = {self._shown(value)!r}" for name, value in bound)
+        text = f"`{text_of_term(atom.written)}`"
+        return f"{text} for {values}" if values else text
 
     def _shown(self, value: Value) -> Value:
         return for_reading(self._form.value(value))

@@ -11,6 +11,7 @@ from quorate.support.files import lines_of
 
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import SourceSpan
+from ..core.terms import Builtin, Term
 from ..modules.finding import text_of
 
 _COMMENT_LINE = re.compile(r"\s*(\\\*.*|\(\*.*\*\))\s*")
@@ -40,6 +41,19 @@ def text_at(span: SourceSpan) -> str:
 def quoted(span: SourceSpan) -> str:
     """The same, cut off if it is long."""
     return textwrap.shorten(text_at(span), _LONGEST, placeholder=" ...")
+
+
+def text_of_term(term: Term) -> str:
+    """A quoted term, of which the outer operators may not be the author's."""
+    match term:
+        case Builtin("<<>>_", (action, subscript)):
+            return f"<<{text_of_term(action)}>>_{quoted(subscript.span)}"
+        case Builtin(name, parts) if any(part.span == term.span for part in parts):
+            texts = [f"({text_of_term(part)})" for part in parts]
+            if name == "ENABLED":
+                return f"ENABLED {text_of_term(parts[0])}"
+            return f" {name} ".join(texts) if len(texts) > 1 else name + texts[0]
+    return quoted(term.span)
 
 
 def comment_on(span: SourceSpan) -> str:

@@ -105,7 +105,8 @@ class ModuleVariants(Generic[_Instance]):
     def without_fairness(self, names: Collection[str]) -> _Instance:
         """See `SpecVariants`."""
         kept = tuple(formula for formula in self._own.fairness if formula.name not in names)
-        return self._build(replace(self._own, fairness=kept))
+        assumed = tuple(formula for formula in self._own.assumed if formula.name not in names)
+        return self._build(replace(self._own, fairness=kept, assumed=assumed))
 
     @deep_stack()
     def with_unfair(self, actions: Collection[str]) -> _Instance:

@@ -301,7 +301,7 @@ def test_a_small_module_needs_no_compiler():
 
 @pytest.mark.parametrize(
     ("keyword", "formula", "verdict"),
-    [("INVARIANT", "turns < 1", "violated"), ("PROPERTY", "WF_vars(Next)", "inconclusive")],
+    [("INVARIANT", "turns < 1", "violated"), ("PROPERTY", "Init -+-> Init", "inconclusive")],
 )
 def test_a_claim_may_have_the_name_of_the_check_for_deadlocks(check, keyword, formula, verdict):
     edit("Lock.tla", "Early == turns < 1", f"deadlock == {formula}")

@@ -42,7 +42,10 @@ Asserts == Assert(sent < 4, "many")
 Drains == <>[](queue = <<>>)
 Ends == <>(sent = Most)
 Late == sent = 1 /\ [][sent' >= sent]_sent
-Unchecked == WF_vars(Next)
+Unchecked == Init -+-> Init
+Fair == WF_vars(Next)
+Emptied == []<>(queue = <<>>) /\ [](sent = Most => [](sent = Most))
+Stays == [](sent = 1 => [](sent = 1))
 Slow == Len(queue') < 3
 Pair == Len(queue) < 3
 Senders == [i \in DOMAIN queue |-> queue[i].from]
@@ -115,6 +118,9 @@ def require_agreement(path, **options):
             "INVARIANT Short ACTION_CONSTRAINT Slow",
             "PROPERTY Drains SYMMETRY Nodes",
             "PROPERTY Drains Unchecked",
+            "PROPERTY Fair",
+            "PROPERTY Stays",
+            "PROPERTY Emptied SYMMETRY Nodes",
             "PROPERTY Drains CONSTRAINT Few",
         ),
     ],

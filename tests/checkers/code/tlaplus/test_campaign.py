@@ -126,6 +126,24 @@ def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed)
     assert ("does not have this mistake" if releases else "has this mistake") in out, out
 
 
+@pytest.mark.parametrize("releases", [True, False])
+def test_a_counterexample_to_a_nested_formula_is_replayed(quorate, releases):
+    change("Fence.tla", "[]<>(holder = Nil)", "[]<>(holder = Nil) \\/ <>[](holder = 0)")
+    test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed=False)
+
+
+@pytest.mark.parametrize("steals", [True, False])
+def test_a_finite_counterexample_to_a_nested_formula_is_replayed(quorate, steals):
+    formula = "holder = Nil => [][holder = Nil \\/ holder' = Nil]_holder"
+    change("Fence.tla", "[]<>(holder = Nil)", formula)
+    for name in ("manifest.toml", "Careless.cfg"):
+        change(name, "NoTheft", "Freed")
+    if steals:
+        change("fence_code.py", "if self.holder is None:", "if True:")
+    out = replayed(quorate)
+    assert ("has this mistake" if steals else "does not have this mistake") in out, out
+
+
 def test_the_roles_and_arguments_of_a_module():
     semantics = observable(find("Fence.tla").for_instance("small").runnable({}, ()))
     assert semantics.roles.history == {"known"}

@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 import pytest
 
-from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
 from quorate.tests.depth import by_depth
 
@@ -108,34 +107,8 @@ Small == x < 4
 """
 
 
-@pytest.mark.parametrize(
-    "formula",
-    [
-        "[](x = 1 => [](x = 1))",
-        "x = 1 => <>(x = 9)",
-        r"[](x = 0) \/ [](x = 1)",
-        r"<>(x = 1 /\ <>(x = 2))",
-        r"\E i \in 0..3 : <>[](x = i)",
-        r"\A i \in {x} : <>(x = i + 1)",
-        "[]<><<x' = 0>>_x",
-        r"[]Small /\ WF_x(x' = 0)",
-    ],
-)
-def test_another_formula_is_named_while_the_rest_is_checked(search, formula):
-    result = search(f"{COUNTER}Odd == {formula}", "SPECIFICATION Spec INVARIANT Small PROPERTY Odd")
-    assert result.reason.startswith("Odd at M.tla:5 was not checked")
-    assert result.verdict.value == "inconclusive"
-    assert result.properties == {
-        "Small": PropertyVerdict.HOLDS,
-        "Odd": PropertyVerdict.INCONCLUSIVE,
-    }
-
-
-@pytest.mark.parametrize(
-    ("conjunct", "claim"), [("[]<>(x = 3)", "<>(x = 2)"), ("[](x # 2)", "[](x < 2)")]
-)
-def test_another_conjunct_of_the_specification_causes_no_violation(search, conjunct, claim):
-    text = rf"{COUNTER}Strict == Spec /\ {conjunct}  Claim == {claim}"
+def test_a_conjunct_of_the_specification_that_excludes_states_causes_no_violation(search):
+    text = rf"{COUNTER}Strict == Spec /\ [](x # 2)  Claim == [](x < 2)"
     assert search(text, "SPECIFICATION Spec PROPERTY Claim").verdict.value == "violated"
     result = search(text, "SPECIFICATION Strict PROPERTY Claim")
     assert result.verdict.value == "inconclusive"

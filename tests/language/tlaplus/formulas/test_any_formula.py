@@ -1,0 +1,126 @@
+"""Temporal formulas that need an automaton: their runs, reasons, bounds and refusals."""
+
+import pytest
+
+from quorate import api
+from quorate.checkers.result import PropertyVerdict
+from quorate.support.omissions import OmissionKind
+
+LIFT = r"""
+VARIABLE x
+Up == x < 2 /\ x' = x + 1
+Down == x = 2 /\ x' = 0
+Lazy == x = 0 /\ [][Up \/ Down]_x /\ WF_x(Up)
+Spec == Lazy /\ WF_x(Down)
+Small == x < 3
+Low == x < 2
+"""
+CLAIM = "SPECIFICATION Spec PROPERTY Claim "
+
+
+@pytest.fixture(autouse=True)
+def _in_the_project(monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("formula", "steps", "loop", "reason"),
+    [
+        ("[](x = 2 => [](x = 2))", 3, None, "true in state 2, and `x = 2` is false in state 3"),
+        ("x = 0 => [][x' = 1]_x", 2, None, "`<<~(x' = 1)>>_x` is true of step 2"),
+        ("x = 1 ~> [](x > 0)", 3, 0, "`x > 0` is false in state 0, each time around"),
+        (r"\E i \in {7} : x = 0 => <>(x = i)", 3, 0, "`x = i` for i = 7 stays false from state 0"),
+        ("SF_x(x = 1 /\\ x' = 0)", 3, 0, "no step from state 0 on satisfies `<<x = 1 /\\"),
+    ],
+)
+def test_a_counterexample_is_short_and_explained(read, tmp_path, formula, steps, loop, reason):
+    path = read(f"{LIFT}Claim == {formula}", CLAIM).source.path
+    result = api.check(str(path), trace_dir=tmp_path / "traces").evidence.result
+    (violation,) = result.violations
+    assert (len(violation.trace.labels), violation.trace.loop) == (steps, loop)
+    assert reason in violation.message
+    (saved,) = (tmp_path / "traces").iterdir()
+    assert api.replay(saved).status == 0
+
+
+@pytest.mark.parametrize(
+    ("spec", "verdicts"),
+    [("Spec", ["holds", "holds"]), ("Lazy", ["inconclusive", "violated"])],
+)
+def test_a_refinement_is_checked_with_its_fairness(search, spec, verdicts):
+    bit = r"VARIABLE b  Flip == b' = 1 - b  Spec == b = 0 /\ [][Flip]_b /\ WF_b(Flip)"
+    text = rf"{LIFT}B == INSTANCE Bit WITH b <- x \div 2  Refines == B!Spec"
+    result = search(text, f"SPECIFICATION {spec} PROPERTY Refines", Bit=bit)
+    assert list(result.properties) == ["Refines", "Refines_2"]
+    assert [verdict.value for verdict in result.properties.values()] == verdicts
+
+
+@pytest.mark.parametrize(("strength", "verdict"), [("SF", "holds"), ("WF", "violated")])
+def test_many_conditions_of_fairness_need_no_large_automaton(search, strength, verdict):
+    text = rf"""VARIABLE x
+    Go(i) == x = 0 /\ x' = i
+    Back == x > 0 /\ x' = 0
+    Spec == x = 0 /\ [][Back \/ \E i \in 1..30 : Go(i)]_x /\ WF_x(Back)
+    Claim == (\A i \in 1..30 : {strength}_x(Go(i))) => []<>(x = 30)"""
+    assert search(text, CLAIM).verdict.value == verdict
+
+
+@pytest.mark.parametrize(
+    ("formula", "reason"),
+    [
+        (r"\E i \in 1..40 : [](x # i) \/ [](x = 0 => [](x # i))", "automaton is too large"),
+        (r"\E i \in 1..99999 : <>[](x = i)", "more than 20,000 parts"),
+        (r"\A i \in {x} : <>(x = i + 1)", "not constant"),
+        ("Small -+-> Small", "-+->"),
+        (r"\EE y : [](y = x)", r"\EE"),
+        (r"[](x' = x \/ <>Low)", "an action outside"),
+    ],
+)
+def test_a_formula_is_refused_with_its_line_while_the_rest_is_checked(search, formula, reason):
+    result = search(f"{LIFT}Claim == {formula}", CLAIM + "INVARIANT Small")
+    assert result.reason.startswith("Claim at M.tla:9 was not checked")
+    assert reason in result.reason
+    assert result.properties == {
+        "Small": PropertyVerdict.HOLDS,
+        "Claim": PropertyVerdict.INCONCLUSIVE,
+    }
+
+
+@pytest.mark.parametrize(
+    ("formula", "verdict"),
+    [
+        ("x = 0 => <>(x = 1)", "holds"),
+        ("x = 0 => <>(x = 2)", "holds"),
+        ("x = 0 => <>(x = 3)", "inconclusive"),
+        ("[]<><<Up>>_x", "inconclusive"),
+        ("[](x = 1 => [](x > 0))", "holds"),
+        ("[](x = 1 => [](x = 1))", "violated"),
+    ],
+)
+def test_a_constraint_leaves_open_only_what_waits_at_it(search, formula, verdict):
+    result = search(f"{LIFT}Claim == {formula}", CLAIM + "CONSTRAINT Low")
+    assert result.verdict.value == verdict
+    assert OmissionKind.CONSTRAINT in {omission.kind for omission in result.omissions}
+
+
+@pytest.mark.parametrize("formula", [r"x = 0 => <>(1 \div x = 7)", r"[]<><<1 \div x' = 7>>_x"])
+def test_an_atom_without_a_value_is_an_error(read, tmp_path, formula):
+    path = read(f"{LIFT}Claim == {formula}", CLAIM).source.path
+    assert api.check(str(path), trace_dir=tmp_path / "traces").document()["verdict"] == "error"
+    (saved,) = (tmp_path / "traces").iterdir()
+    assert api.replay(saved).status == 0
+
+
+@pytest.mark.parametrize(
+    ("conjunct", "claim", "verdict"),
+    [
+        ("[]<><<Down>>_x", "[]<>(x = 0)", "holds"),
+        ("<>[][Up]_x", "<>[](x = 2)", "holds"),
+        ("<>[][Up]_x", "[]<>(x = 0)", "violated"),
+        ("<>(x = 7)", "<>(x = 8)", "inconclusive"),
+        ("[](x = 2 => [](x = 2))", "<>[](x = 2)", "inconclusive"),
+    ],
+)
+def test_a_temporal_conjunct_of_the_specification_is_assumed(search, conjunct, claim, verdict):
+    text = rf"{LIFT}Strict == Lazy /\ {conjunct}  Claim == {claim}"
+    assert search(text, "SPECIFICATION Strict PROPERTY Claim").verdict.value == verdict
