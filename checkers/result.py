@@ -53,9 +53,10 @@ class Violation:
 
     `kind` is `always`, `step`, `refinement`, `always_possible`, `deadlock`, `bounds` (a value out
     of range or an undefined expression) or `sometimes` (an unreachable witness). A failed `assert`
-    has the kind `assertion`, and the name of its invariant or else `assertions`. Only `sometimes`
+    has the kind `assertion`, and the name of its invariant or else `assertions`. `sometimes`
     and a failing initial state have no trace. A failed proof has the kind `inductive`: see
     `CheckResult.unproved`. A claim of progress has its own kind, and a lasso as its trace.
+    A `postcondition` has a trace only if the search has ended in a state without a step.
     `place` is the line of a trap. `cause` is a trap that is in no step of the trace, as in `start`.
     """
 
@@ -109,6 +110,8 @@ class OtherSizeCheck:
     cut: str = ""
 
 
+POSTCONDITION = "postcondition"
+"""The kind of a claim about a search, and not about its runs."""
 PYTHON = "python"
 """The name of the engine that runs a spec under CPython."""
 SWARM = "swarm"
@@ -510,6 +513,15 @@ def searched(states: str, remark: str = "", *, claimed: bool) -> str:
     if claimed:
         return f"{states} checked{remark}"
     return f"{NOTHING_CLAIMED}: no property was judged ({states} visited{remark})"
+
+
+def as_claimed(covered: str) -> str:
+    """The text of `searched`, once a claim has been added to a search that had none."""
+    before = f"{NOTHING_CLAIMED}: no property was judged ("
+    if not covered.startswith(before):
+        return covered
+    states, _, remark = covered.removeprefix(before).removesuffix(")").partition(" visited")
+    return searched(states, remark, claimed=True)
 
 
 def bound_felt(bound: str, steps: int, *, at_least: bool = False) -> Omission:

@@ -79,6 +79,12 @@ class SourceInspector(Protocol):
     ) -> list[FalseFormula]:
         """The guards that stop a step; without arguments, those that leave the action none."""
 
+    def next_in_log(self, state: State) -> FalseFormula | None:
+        """If the spec reads a log and is stuck, the false conjunct of the nearest step."""
+
+    def aliased(self, states: Sequence[State]) -> list[str]:
+        """The spec's own text for each state of a run; none if it has no such thing."""
+
     def variables_read(self, claim: str) -> frozenset[str]:
         """The variables that a claim reads; none if the spec has no such claim."""
 

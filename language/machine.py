@@ -102,12 +102,33 @@ class FairnessRule:
     formula: StepFormula | None = None
 
 
+class SearchFigures(NamedTuple):
+    """The levels and states of a search so far. The `waiting` states are not expanded yet."""
+
+    depth: int
+    distinct: int
+    generated: int
+    waiting: int
+
+
+class SearchRule(NamedTuple):
+    """A claim about the figures of a search. `holds` may raise `Trapped`.
+
+    It is asked at the end, without a state. With `when`, it is asked after the expansion of each
+    state, and must be true in all that follow a state which satisfies `when`.
+    """
+
+    holds: Callable[[SearchFigures, MachineState | None], bool]
+    when: Predicate | None = None
+
+
 class UncheckedClaim(NamedTuple):
-    """A part of the property `name` that no engine can decide."""
+    """A part of the property `name` that no run decides. One `of_search` needs a whole search."""
 
     name: str
     reason: str
     place: SourceLine
+    of_search: SearchRule | None = None
 
 
 class Reduction(NamedTuple):

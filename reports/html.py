@@ -50,6 +50,7 @@ _KINDS = {
     "always_eventually": "true again and again",
     "eventually_always": "true in the end, for ever",
     "temporal": "true of every fair run",
+    "postcondition": "true of the whole search",
     "unchecked": "a formula that Quorate cannot check",
     "leads_to": "true sooner or later, whenever it is awaited",
     "refinement": "every step is one of a simpler design",

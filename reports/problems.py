@@ -187,6 +187,8 @@ def _violation(
     steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
     if kind.startswith("sometimes"):
         told = f"can never do what it should be able to: {said}"
+    elif kind == "postcondition":
+        told = f"breaks its promise {said}: {violation.message}"
     elif kind == "deadlock":
         told = f"can get stuck: nothing more can happen {steps}"
     elif kind in ("bounds", "assertion"):

@@ -198,6 +198,16 @@ class Model(abc.ABC):
         return False
 
     @property
+    def reads_inputs(self) -> bool:
+        """True if the spec is known to read files or the environment."""
+        return False
+
+    @property
+    def seed_parameter(self) -> str | None:
+        """The parameter that `--seed` sets, if the spec itself draws at random."""
+        return None
+
+    @property
     def declares_symmetry(self) -> bool:
         """True if the spec itself asks for the reduction by symmetry."""
         return False

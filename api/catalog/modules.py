@@ -11,7 +11,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from quorate.checkers.result import PYTHON, SWARM
+from quorate.checkers.result import POSTCONDITION, PYTHON, SWARM
 from quorate.language.base.diagnostics import Diagnostic, SpecErrors
 from quorate.language.base.kinds import SourceSpan
 from quorate.language.declare.flaws import manifest_beside
@@ -19,7 +19,8 @@ from quorate.language.instance import Instance
 from quorate.language.progress import fairness_text
 from quorate.language.tlaplus.constants import is_node_set, parsed_setting
 from quorate.language.tlaplus.core.specification import Specification
-from quorate.language.tlaplus.instance import ModuleInstance, ModuleSource
+from quorate.language.tlaplus.formulas.tlc import draws_in
+from quorate.language.tlaplus.instance import SEED, ModuleInstance, ModuleSource
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.omissions import SourceLine
@@ -88,7 +89,8 @@ class ModuleModel(Model):
         except OSError:
             return None
         warnings = [warning.message for warning in self.specification.module.warnings]
-        return None if has_changed else (*texts, *warnings, repr(self.source))
+        inputs = sorted((read.name, read.digest) for read in self.source.inputs)
+        return None if has_changed else (*texts, *warnings, *inputs, repr(self.source))
 
     @cached_property
     def parameters(self) -> dict[str, Parameter]:
@@ -113,7 +115,8 @@ class ModuleModel(Model):
             for claim in self.specification.claims
         }
         for part in self.specification.unchecked:
-            found.setdefault(part.source, PropertyInfo(part.source, "unchecked", part.reason))
+            kind, text = (POSTCONDITION, "") if part.of_search else ("unchecked", part.reason)
+            found.setdefault(part.source, PropertyInfo(part.source, kind, text))
         return found
 
     def parts_of(self, names: Iterable[str]) -> list[str]:
@@ -169,6 +172,17 @@ class ModuleModel(Model):
     def checks_deadlock(self) -> bool:
         """See `Model`."""
         return self.specification.module.check_deadlock
+
+    @property
+    def reads_inputs(self) -> bool:
+        """See `Model`."""
+        return bool(self.specification.inputs)
+
+    @property
+    def seed_parameter(self) -> str | None:
+        """See `Model`."""
+        module = self.specification.module
+        return SEED if draws_in(module) and SEED not in module.definitions else None
 
     @property
     def declares_symmetry(self) -> bool:

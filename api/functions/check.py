@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator
+from functools import partial
 from typing import Literal
 
 from quorate.checkers.specs.second_opinion.budgets import confirm_seconds
@@ -100,16 +101,20 @@ def check(
     arguments.require_whole(runs=runs, seeds=seeds)
     arguments.require_seconds(time_limit=time_limit, checkpoint_every=checkpoint_every)
     named = arguments.model_of(spec, cfg)
+    assignments = arguments.assignments_of(parameters)
+    selected = partial(
+        select_layer,
+        named,
+        instance,
+        flaws=arguments.names_of("flaws", flaws),
+        properties=arguments.names_of("properties", properties),
+        symmetry=symmetry,
+        shown=flaw_bounds,
+    )
     with interrupting_after(time_limit):  # Reading a module evaluates its assumptions.
-        model, settings = select_layer(
-            named,
-            instance,
-            arguments.assignments_of(parameters),
-            arguments.names_of("flaws", flaws),
-            arguments.names_of("properties", properties),
-            symmetry=symmetry,
-            shown=flaw_bounds,
-        )
+        model, settings = selected(assignments)
+        if seed is not None and model.seed_parameter:
+            model, settings = selected([*assignments, f"{model.seed_parameter}={seed}"])
     if not view:
         model = model.without_view()
     settings = settings.with_partial_order(partial_order).with_deadlock(deadlock)

@@ -14,7 +14,7 @@ from itertools import product
 from typing import TYPE_CHECKING
 
 from quorate.checkers.code.stages import CampaignCounts
-from quorate.checkers.result import CheckResult
+from quorate.checkers.result import POSTCONDITION, CheckResult
 from quorate.checkers.specs.review.inputs import (
     TOGETHER,
     Parameters,
@@ -119,7 +119,10 @@ def subject_of(
         random_steps=CampaignCounts.configured().review_steps,
         translating=partial(_translating, model, settled[0]),
         is_module=not model.classes,
-        left_out=() if instances or set_ else tuple(_of_other_configurations(model)),
+        left_out=(
+            *(() if instances or set_ else _of_other_configurations(model)),
+            *(f"{name}, which is about the search, and not its runs" for name in _of_search(model)),
+        ),
     )
 
 
@@ -150,6 +153,10 @@ def _of_other_configurations(model: Model) -> Iterator[str]:
             yield f"{entry.name}, which has another configuration: give --instance {entry.name}"
 
 
+def _of_search(model: Model) -> list[str]:
+    return [name for name, claim in model.properties.items() if claim.kind == POSTCONDITION]
+
+
 def _place(model: Model, claim: str) -> tuple[str, int]:
     place = model.place_of(claim)
     return place.file, place.line
@@ -174,6 +181,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes | None) -
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
     listed = model.properties if settings.properties is None else settings.properties
     claims = [name for name in listed if not model.is_witness(name)]
+    claims = [name for name in claims if name not in _of_search(model)]
     given_or_usual = with_defaults(model, settings.parameters)
     parameters = {name: value for name, value in given_or_usual.items() if value is not None}
     name = entry.name if entry else ""

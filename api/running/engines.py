@@ -105,6 +105,8 @@ def require_options(
     accepted = _ENGINES[engine].options.split()
     if engine == PYTHON and model is not None and not model.classes:
         accepted.append("--symmetry")  # A module brings its own.
+    if limits.seed is not None and model is not None and model.seed_parameter:
+        accepted.append("--seed")
     asked = settings.given
     switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
     given = []

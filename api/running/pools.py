@@ -35,6 +35,8 @@ def pool_for_check(
         yield ProcessPool(workers) if workers > 1 else None
         return
     require_one_of(cluster, workers_given=workers > 1)
+    if model.reads_inputs:
+        raise UsageError(f"--cluster: {model.name} reads files or the environment of this machine")
     files = list(model.files)
     if against is not None:
         name = against.removesuffix(CORRECT)

@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from quorate.checkers.result import (
+    POSTCONDITION,
     PYTHON,
     SWARM,
     CheckResult,
@@ -310,6 +311,8 @@ def _limits(
             yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
     elif result.engine in (EXPLORE, PYTHON) and any(v.kind in OF_RUNS for v in result.violations):
         pass  # these are looked for after a complete search
+    elif any(violation.kind == POSTCONDITION for violation in result.violations):
+        pass  # and so are these
     elif not result.any_value and any(violation.trace for violation in result.violations):
         beyond = f"states beyond depth {result.depth}"
         yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")

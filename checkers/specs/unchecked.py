@@ -1,15 +1,29 @@
-"""Makes a result say which formulas of its spec no engine can decide."""
+"""Makes a result say what has become of the formulas of its spec that no run decides."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
-from quorate.language.machine import PropertyRule, UncheckedClaim
+from quorate.language.base.kinds import TrapKind
+from quorate.language.machine import PropertyRule, SearchFigures, UncheckedClaim
+from quorate.language.values.labels import Trapped
 from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
+from quorate.traces.trace import Trace
 
-from ..result import CheckResult, PropertyVerdict, Verdict
+from ..result import (
+    POSTCONDITION,
+    SWARM,
+    CheckResult,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+    as_claimed,
+    conclusion,
+)
 
 
 def with_parts(result: CheckResult, claims: Iterable[PropertyRule]) -> CheckResult:
@@ -23,18 +37,36 @@ def with_parts(result: CheckResult, claims: Iterable[PropertyRule]) -> CheckResu
 
 
 def with_unchecked(
-    result: CheckResult, unchecked: Iterable[UncheckedClaim], properties: Collection[str] | None
+    result: CheckResult,
+    unchecked: Iterable[UncheckedClaim],
+    properties: Collection[str] | None,
+    verdicts: Iterable[SearchVerdict] = (),
 ) -> CheckResult:
-    """A result in which nothing holds that has such a formula, if it is among the `properties`."""
-    for name, reason, place in unchecked:
+    """A result in which nothing holds that has such a formula, if it is among the `properties`.
+
+    The exceptions are the claims about the search that have `verdicts`.
+    """
+    reasons_of = {claim: claim.reason for claim in unchecked}
+    for verdict in verdicts:
+        reasons_of[verdict.claim] = verdict.undecided
+        if not verdict.undecided:
+            result = _with_verdict(result, verdict)
+            del reasons_of[verdict.claim]
+    for (name, _, place, of_search), reason in reasons_of.items():
         subject = f"{name} at {Path(place.file).name}:{place.line}"
         omission = OmissionKind.UNCHECKED_FORMULA.of(subject, place=place)
         if omission in result.omissions or not (properties is None or name in properties):
             continue
+        is_open = result.verdict is not Verdict.HOLDS
+        has_ended_early = is_open and (result.stopped_by or result.violations)
+        if of_search and has_ended_early and result.engine != SWARM:  # The result says why.
+            known = {name: result.properties.get(name, PropertyVerdict.INCONCLUSIVE)}
+            result = replace(result, properties={**result.properties, **known})
+            continue
         result = result.omitting(omission)
         if result.properties.get(name) is not PropertyVerdict.VIOLATED:
-            verdicts = {**result.properties, name: PropertyVerdict.INCONCLUSIVE}
-            result = replace(result, properties=verdicts)
+            known = {**result.properties, name: PropertyVerdict.INCONCLUSIVE}
+            result = replace(result, properties=known)
         if result.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE) and name not in result.open_for:
             reasons = filter(None, [result.reason, f"{subject} was not checked: {reason}"])
             result = replace(
@@ -44,3 +76,69 @@ def with_unchecked(
                 open_for=(*result.open_for, name),
             )
     return result
+
+
+class SearchVerdict(NamedTuple):
+    """A claim about a search. It holds, unless it has a `violation` or is `undecided`."""
+
+    claim: UncheckedClaim
+    violation: Violation | None = None
+    undecided: str = ""
+
+    @classmethod
+    def violated(cls, claim: UncheckedClaim, why: str, trace: Trace | None = None) -> SearchVerdict:
+        """The verdict on a false claim."""
+        return cls(claim, Violation(claim.name, POSTCONDITION, trace, why, claim.place))
+
+
+def about_search(
+    unchecked: Iterable[UncheckedClaim], properties: Collection[str] | None
+) -> list[UncheckedClaim]:
+    """The claims about a search that are among the `properties`."""
+    asked = (claim for claim in unchecked if properties is None or claim.name in properties)
+    return [claim for claim in asked if claim.of_search is not None]
+
+
+def verdict_at_end(claim: UncheckedClaim, figures: SearchFigures) -> SearchVerdict:
+    """Judge a postcondition on the figures of a complete search."""
+    assert claim.of_search is not None
+    try:
+        if claim.of_search.holds(figures, None):
+            return SearchVerdict(claim)
+    except Trapped as trapped:
+        if trapped.trap.kind is TrapKind.ASSERT:
+            return SearchVerdict.violated(claim, f"{claim.name} fails: {trapped.trap.message}")
+        return SearchVerdict(claim, undecided=f"it has no value: {trapped.trap.message}")
+    steps = counted(figures.depth - 1, "step")
+    return SearchVerdict.violated(claim, f"{claim.name} is false after a search of up to {steps}")
+
+
+def postconditions_after(
+    result: CheckResult, unchecked: Iterable[UncheckedClaim], properties: Collection[str] | None
+) -> list[SearchVerdict]:
+    """Judge the postconditions on the figures of a result, if those are of all states."""
+    if result.violations or result.stopped_by or result.cut_short or result.skipped_steps:
+        return []
+    if not (result.depth and result.distinct_states and result.generated_states):
+        return []
+    figures = SearchFigures(result.depth, result.distinct_states, result.generated_states, 0)
+    claims = about_search(unchecked, properties)
+    return [verdict_at_end(it, figures) for it in claims if it.of_search and not it.of_search.when]
+
+
+def _with_verdict(result: CheckResult, found: SearchVerdict) -> CheckResult:
+    name = found.claim.name
+    result = replace(result, covered=as_claimed(result.covered))
+    if found.violation is None:
+        known = result.properties.get(name, PropertyVerdict.HOLDS)
+        return replace(result, properties={**result.properties, name: known})
+    violations = (*result.violations, found.violation)
+    verdict, reason = conclusion(violations)
+    return replace(
+        result,
+        verdict=verdict,
+        reason=reason,
+        open_for=(),
+        violations=violations,
+        properties={**result.properties, name: PropertyVerdict.VIOLATED},
+    )

@@ -52,7 +52,7 @@ _ENGINE_HELP = (
 )
 RunsOption = Annotated[int | None, int_option("Number of random runs (swarm, stateful).")]
 SeedOption = Annotated[
-    int | None, int_option("Random seed (swarm, stateful, simulate). Default: 0.", 0)
+    int | None, int_option("Random seed (swarm, stateful, simulate, TLA+). Default: 0.", 0)
 ]
 SeedsOption = Annotated[
     int | None, int_option("Number of seeds to try, from --seed on (swarm, stateful, simulate).")

@@ -19,11 +19,12 @@ from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledPr
 from ..translated import TranslatableInstance, TranslationCache, Translator
 from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
 from .core.order import ValueOrder
-from .core.specification import ConfiguredModule, Specification
+from .core.specification import ConfiguredModule, Input, Specification
 from .core.values import ModelValue, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.specifying import specification_of
+from .formulas.tlc import draws_in
 from .modules.finding import text_of
 from .modules.reading import read_module
 from .semantics import ModuleSemantics
@@ -33,6 +34,9 @@ if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
     from ..guards import DropRule, UnguardedSemantics
     from ..semantics import ObservableSemantics
+
+SEED = "TLCSeed"
+"""The parameter that random operators follow. Traces and caches have it as they have any other."""
 
 
 @dataclass(frozen=True)
@@ -56,6 +60,11 @@ class ModuleSource:
     @cached_property
     def _configured(self) -> ConfiguredModule:
         return read_module(self.path, self.cfg, {}, self.search_path)
+
+    @cached_property
+    def inputs(self) -> set[Input]:
+        """The files and variables of the environment that all its instances so far have read."""
+        return set()
 
     @property
     def cfg_file(self) -> Path:
@@ -124,17 +133,24 @@ class ModuleSource:
             )
         return str(setting)
 
+    def _overridden(self, overrides: Mapping[str, Setting]) -> ConfiguredModule:
+        texts = {name: self._override_text(name, value) for name, value in overrides.items()}
+        if type(seed := overrides.get(SEED)) is int:
+            others = {name: text for name, text in texts.items() if name != SEED}
+            module = read_module(self.path, self.cfg, others, self.search_path, seed)
+            if draws_in(module) and SEED not in module.definitions:
+                return module
+        return read_module(self.path, self.cfg, texts, self.search_path)
+
     def instance(self, parameters: Mapping[str, Setting] | None = None) -> ModuleInstance:
         """The instance with some constants overridden. Raises UsageError, SpecErrors."""
         overrides = self.overrides(parameters or {})
-        texts = {name: self._override_text(name, value) for name, value in overrides.items()}
-        module = (
-            read_module(self.path, self.cfg, texts, self.search_path) if texts else self._configured
-        )
+        module = self._overridden(overrides) if overrides else self._configured
         if not self.uses_symmetry:
             module = replace(module, symmetry=None)
         evaluator = Evaluator(module)
         specification = specification_of(module, evaluator)
+        self.inputs.update(specification.inputs)
         if not self.uses_view:
             specification = replace(specification, view=None)
         semantics = ModuleSemantics(specification, evaluator, self.kinds)

@@ -22,23 +22,28 @@ from ..machine import (
     PropertyRule,
     PrunedStep,
     Reduction,
+    SearchFigures,
+    SearchRule,
     StepFormula,
     TemporalRule,
     UncheckedClaim,
 )
 from ..values.labels import Label, Trap, Trapped
-from .core.specification import Action, Atom, Claim, Fairness, Specification
+from .core.specification import Action, Atom, Claim, Fairness, SearchFormula, Specification
 from .core.terms import Definition, Name, Term
-from .core.values import State, Value
+from .core.values import Function, State, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.guards import is_switched_off
 from .formulas.primitives import primitives_in
+from .formulas.tlc import draws_in
+from .inspection.aliases import is_usable
 from .public import ModuleState, PublicForm, trap_of
 from .symmetry import Orbits
 
 _REMEMBERED_LABELS = 1 << 14  # of each action
 _ALLOCATIONS = 200_000  # between garbage collections, which would scan the stored states in vain
+_PAST_EXIT = 'the search has gone on past TLCSet("exit")'
 
 
 class _Action(NamedTuple):
@@ -78,8 +83,8 @@ class ModuleMachine:
         self.has_behaviour = specification.init is not None
         self.by_identity: set[tuple[str, str]] = set()
         self.unchecked: Sequence[UncheckedClaim] = [
-            UncheckedClaim(formula.source, formula.reason, _line_of(formula.span))
-            for formula in specification.unchecked
+            UncheckedClaim(it.source, it.reason, _line_of(it.span), self._of_search(it.of_search))
+            for it in specification.unchecked
         ]
         self._of_atoms = cache(self._predicate)
         self.rules = _Rules(
@@ -94,6 +99,28 @@ class ModuleMachine:
 
     def _optional(self, term: Term | None, names: tuple[Name, ...] = ()) -> Predicate | None:
         return None if term is None else self._predicate(term, names)
+
+    def _of_search(self, formula: SearchFormula | None) -> SearchRule | None:
+        if formula is None:
+            return None
+        predicate = self._predicate(formula.predicate)
+        blank = (None,) * len(self.variables)
+
+        def holds(figures: SearchFigures, state: State | None) -> bool:
+            stats = Function(
+                diameter=figures.depth,
+                distinct=figures.distinct,
+                generated=figures.generated,
+                queue=figures.waiting,
+            )
+            registers = self._evaluator.registers
+            with registers.showing({**stats, "stats": stats}):
+                is_true = self.is_true(predicate, [state or blank])
+            if registers.has_exited and not is_true:
+                raise Trapped(trap_of(EvaluationError(_PAST_EXIT, formula.predicate.span)))
+            return is_true
+
+        return SearchRule(holds, self._optional(formula.when))
 
     def _action(self, action: Action) -> _Action:
         label = lru_cache(_REMEMBERED_LABELS)(partial(self._form.label, action))
@@ -132,6 +159,7 @@ class ModuleMachine:
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
         """See `Machine`."""
+        self._evaluator.registers.restart()
         thresholds = gc.get_threshold()
         gc.set_threshold(_ALLOCATIONS)
         try:
@@ -203,6 +231,8 @@ class ModuleMachine:
         if specification.view is None:
             return Reduction(orbits.key, tuple(assumptions)) if orbits else None
         view = self._evaluator.function(specification.view)
+        if module.level is not None:
+            assumptions.append(OmissionKind.FIRST_LEVEL.of(place=_line_of(module.level.span)))
 
         def key(state: State) -> Hashable:
             try:
@@ -230,7 +260,16 @@ class ModuleMachine:
     def omissions(self) -> list[Omission]:
         """See `Machine`."""
         module = self._specification.module
-        return [*_naming(OmissionKind.UNUSED_ALIAS, module.alias), *map(_doubt, module.warnings)]
+        found = _naming(OmissionKind.UNUSED_PERIODIC, module.periodic)
+        if not is_usable(module):
+            found += _naming(OmissionKind.UNUSED_ALIAS, module.alias)
+        if self._evaluator.registers.has_exited:
+            found.append(OmissionKind.UNUSED_EXIT.of())
+        if inputs := self._specification.inputs:
+            found.append(OmissionKind.READ_INPUT.of(", ".join(map(str, inputs))))
+        if draws := draws_in(module):
+            found.append(OmissionKind.ONE_DRAW.of(str(module.seed), place=_line_of(draws[0].span)))
+        return [*found, *map(_doubt, module.warnings)]
 
     def objection(self) -> str:
         """See `Machine`."""

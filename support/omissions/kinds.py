@@ -52,7 +52,12 @@ class OmissionKind(BaseKind):
     )
     TRUSTED_SYMMETRY = _LIMIT, "the assumption that SYMMETRY {} is sound", "use --no-symmetry"
     TRUSTED_VIEW = _LIMIT, "the assumption that VIEW {} is sound", "use --no-view"
-    UNUSED_ALIAS = _LIMIT, "ALIAS {}, as traces show the variables", "leave it out"
+    UNUSED_ALIAS = _LIMIT, "ALIAS {}, which has an operator that is refused", "leave it out"
+    UNUSED_PERIODIC = _LIMIT, "_PERIODIC {}, which is not evaluated", "use --time-limit"
+    UNUSED_EXIT = _LIMIT, 'TLCSet("exit"), as the search goes on', "use --time-limit"
+    READ_INPUT = _LIMIT, "other inputs than {}", "check again with other files or variables"
+    ONE_DRAW = _LIMIT, "other random draws than the one of seed {}", "choose another with --seed"
+    FIRST_LEVEL = _LIMIT, "a state at other levels than its first", "use --no-view"
     UNCHECKED_FORMULA = _DOUBT, "formulas not checked: {}", "use a supported form, or ask TLC"
     MODULE_WARNING = _DOUBT, "{}", "correct the module or its configuration"
     UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 from typing import TYPE_CHECKING
 
@@ -48,7 +48,8 @@ class Explanation:
 
     `values` are the same parts for people. `nodes` are those for which the claim is false; where it
     ranges over no nodes, they are its other variables, as in `i = 2`. `formula` is the part
-    of the claim that is false, if that is known.
+    of the claim that is false, if that is known. With `is_next_step`, it is a conjunct of the step
+    that a log asks for after the run.
     """
 
     claim: str
@@ -56,13 +57,15 @@ class Explanation:
     values: tuple[MarkedValue, ...]
     parts: tuple[StatePart, ...]
     formula: SourceLine | None = None
+    is_next_step: bool = False
 
     @property
     def heading(self) -> str:
         """The words before the values."""
         if formula := self.formula:
             nodes = f" for {', '.join(self.nodes)}" if self.nodes else ""
-            return f"false at {formula.file}:{formula.line}{nodes}: {formula.text}"
+            lead = "the log goes no further: " if self.is_next_step else ""
+            return f"{lead}false at {formula.file}:{formula.line}{nodes}: {formula.text}"
         if not self.values:
             return "false whatever the state is"
         return f"false for {', '.join(self.nodes)} because" if self.nodes else "false because"
@@ -83,7 +86,12 @@ def _within(inner: str, outer: str) -> bool:
 
 
 def explain_violation(trace: Trace, instance: Instance) -> Explanation | None:
-    """Explain the end of a counterexample to an invariant or a step property; else None."""
+    """Explain the end of a counterexample to an invariant or a step property, or of a log."""
+    if (trace.stops or trace.meta.property_kind == "deadlock") and not trace.meta.trap:
+        inspector = inspector_of(instance.ir)
+        part = inspector.next_in_log(trace.states[-1]) if inspector else None
+        if part is not None:
+            return replace(_of_formula(trace.meta.property, part), parts=(), is_next_step=True)
     if trace.meta.trap or trace.meta.property_kind not in (*EXPLAINED, "inductive", "assertion"):
         return None
     return explain(trace.meta.property, trace, len(trace) - 1, instance)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from quorate.language.instance import Instance
-from quorate.language.outline import SpecOutline
+from quorate.language.outline import SpecOutline, inspector_of
 from quorate.language.reference import ReferenceSemantics
 from quorate.language.semantics import OutlineSemantics
 from quorate.support.escaping import plain
@@ -23,4 +23,7 @@ def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
     start = reference.printed(trace.states[0], None)
     texts = [start, *map(reference.printed, trace.states, labels)]
+    if inspector := inspector_of(instance.ir):
+        for step, alias in enumerate(inspector.aliased(trace.states)):
+            texts[step] = "\n".join(filter(None, (texts[step], alias)))
     return {step: plain(text).splitlines() for step, text in enumerate(texts) if text}

@@ -109,6 +109,9 @@ def _reading(specification: Specification) -> _Reading:
     for claim in specification.claims:
         meaning = replace(claim, name="", source="")
         formulas["Claim", claim.name] = formula(claim.source, meaning, claim.span)
+    for part in specification.unchecked:
+        if part.of_search is not None:
+            formulas["Claim", part.source] = formula(part.source, part.of_search, part.span)
     # The fairness of an action stays the same assumption when the action is edited.
     steps = [step for name, step in module.definitions.items() if ("Step", name) in formulas]
     for fairness in specification.fairness:
@@ -128,7 +131,8 @@ def _reading(specification: Specification) -> _Reading:
         formulas=formulas,
         claims={claim.name: detached(claim) for claim in specification.claims},
         constraints=detached((specification.constraint, specification.action_constraint)),
-        constants={constant.name: digest_of(constant) for constant in constants},
+        constants={constant.name: digest_of(constant) for constant in constants}
+        | {read.name: read.digest for read in specification.inputs},
         assertions=frozenset(digest_of(call.arguments[0], constants) for call in asserted),
         progress=frozenset(claim.name for claim in specification.claims if claim.kind.of_runs),
     )

@@ -38,6 +38,7 @@ from .. import growth
 from ..unchecked import with_parts, with_unchecked
 from . import cycles, product
 from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
+from .search_claims import SearchClaims
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -92,10 +93,12 @@ def check(
         )
     left = [name for name in every if properties is not None and name not in properties]
     under_way = _CPythonModelCheck(search, meta, names, left)
+    of_search = SearchClaims(search, meta, properties)
     search.watch = watch
     search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered(), interrupting_after(limits.seconds):
         result = under_way.result()
+        verdicts = list(of_search.verdicts(result))
     if not machine.has_behaviour:
         result = dataclasses.replace(
             result,
@@ -104,7 +107,7 @@ def check(
             omissions=tuple(machine.omissions()),
         )
     result = with_parts(result, machine.rules.claims.values())
-    return with_unchecked(result, machine.unchecked, properties)
+    return with_unchecked(result, machine.unchecked, properties, verdicts)
 
 
 class _CPythonModelCheck:

@@ -118,6 +118,7 @@ class CPythonStateSearch:
         self.witnesses: dict[str, EvidenceRun] = {}
         self.watch: Callable[[CPythonStateSearch], None] | None = None
         self.on_tick: Callable[[], None] = lambda: None
+        self.on_expanded: Callable[[int], None] = lambda _: None
         self.deadline = Deadline(limits.seconds)
         self._next_check = Deadline(_CHECK_EVERY)
         self._numbers: dict[MachineState | tuple[MachineState, Images], int] = {}
@@ -149,6 +150,7 @@ class CPythonStateSearch:
                 for number in range(self.expanded, len(self.states)):
                     self._expand(number)
                     self.expanded += 1
+                    self.on_expanded(number)
                     self.require_limits()
         except (LimitReached, MemoryError, KeyboardInterrupt) as stop:
             self.levels += filter(None, [len(self.states) - sum(self.levels)])

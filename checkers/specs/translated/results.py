@@ -17,7 +17,7 @@ from ...result import CheckResult, PropertyVerdict, Verdict, Violation, conclusi
 from ..confirmation import TraceConfirmer
 from ..cpython.search import CPythonStateSearch, PythonSearchLimits
 from ..second_opinion.plain_search import search_under_cpython
-from ..unchecked import with_parts, with_unchecked
+from ..unchecked import postconditions_after, with_parts, with_unchecked
 
 _DEADLOCK = "deadlock"
 
@@ -166,6 +166,7 @@ def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None
         is_complete = not result.stopped_by and all(map(_follows_search, traces))
         usual = PropertyVerdict.HOLDS if is_complete else PropertyVerdict.INCONCLUSIVE
         verdicts.setdefault(ASSERTIONS, usual)
+    at_end = postconditions_after(result, machine.unchecked, asked)
     outdated = [OmissionKind.UNASKED_PROPERTY]
     if any(claim.kind.of_runs and name in verdicts for name, claim in claims.items()):
         outdated.append(OmissionKind.LIVENESS)
@@ -184,4 +185,4 @@ def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None
         ),
         shortest_runs=(),
     )
-    return with_unchecked(with_parts(result, claims.values()), machine.unchecked, asked)
+    return with_unchecked(with_parts(result, claims.values()), machine.unchecked, asked, at_end)

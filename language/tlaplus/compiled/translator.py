@@ -71,6 +71,8 @@ class ModuleTranslator:
     def _inputs(self) -> TranslationInputs:
         from .instance import TranslationInputs
 
+        if need := self._specification.evaluator_need:
+            raise error(Code.SUBSET, need.reason, need.span)
         for fairness in self._specification.fairness:
             if fairness.enabling:
                 message = "the fairness is about variables that an instance replaces"

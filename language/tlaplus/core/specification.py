@@ -10,7 +10,7 @@ from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
 from ...ltl.formulas import Formula
 from .order import ValueOrder
-from .terms import Builtin, Definition, Name, Term, Variable
+from .terms import Builtin, Call, Definition, Name, Term, Variable
 from .values import ModelValue, Value
 
 
@@ -46,6 +46,23 @@ class ConfiguredModule:
     alias: Definition | None = None
     postconditions: tuple[Definition, ...] = ()
     check_deadlock: bool = True
+    possible: tuple[Definition, ...] = ()
+    periodic: Definition | None = None
+    folder: Path = Path()
+    """The folder of the root module."""
+    seed: int = 0
+    level: Variable | None = None
+    """The last of the `variables`, if it was added for `TLCGet("level")`."""
+
+    @property
+    def formulas(self) -> tuple[Term, ...]:
+        """The formulas of the configuration that a search evaluates."""
+        definitions = (
+            *(self.specification, self.init, self.next, self.symmetry, self.view),
+            *(*self.invariants, *self.properties, *self.possible),
+            *(*self.constraints, *self.action_constraints),
+        )
+        return tuple(Call(it, (), it.span) for it in definitions if it is not None)
 
 
 @dataclass(frozen=True, eq=False)
@@ -131,10 +148,39 @@ class Fairness:
 
 
 @dataclass(frozen=True)
+class SearchFormula:
+    """A `POSTCONDITION` or, with `when`, a property `[](when => []predicate)` about the search."""
+
+    predicate: Term
+    when: Term | None = None
+
+
+@dataclass(frozen=True)
 class UncheckedFormula:
-    """A part of the property `source` that cannot be decided."""
+    """A part of the property `source` that no run decides. One `of_search` needs a whole search."""
 
     source: str
+    reason: str
+    span: SourceSpan
+    of_search: SearchFormula | None = None
+
+
+@dataclass(frozen=True)
+class Input:
+    """A file or a variable of the environment that a module has read."""
+
+    name: str
+    digest: str
+    remark: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.name} ({self.remark})" if self.remark else self.name
+
+
+@dataclass(frozen=True)
+class EvaluatorNeed:
+    """The reason why a module must not be compiled."""
+
     reason: str
     span: SourceSpan
 
@@ -156,5 +202,7 @@ class Specification:
     constraint: Term | None = None
     action_constraint: Term | None = None
     view: Term | None = None
+    inputs: tuple[Input, ...] = ()
+    evaluator_need: EvaluatorNeed | None = None
     symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()
     assumed: tuple[AssumedFormula, ...] = ()

@@ -47,6 +47,8 @@ class Evaluator:
     def __init__(self, module: ConfiguredModule, *, memoises: bool = True) -> None:
         self.module = module
         self._program = Program(module, written, MemoPool(memoises))
+        self.inputs = self._program.inputs
+        self.registers = self._program.registers
         self._values: dict[Value, Value] = {}
 
     def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:
@@ -110,9 +112,10 @@ class Evaluator:
     def steps(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., list[Step]]:
         """A function from a state, and a value for each of the names, to the steps of an action."""
         computed = self._computed_steps(term, names)
-        relevant = self._guarded(lambda: self._program.facts.of(term), term).relevant
+        facts = self._guarded(lambda: self._program.facts.of(term), term)
+        relevant = facts.relevant
         count = len(self.module.variables)
-        if not 0 < len(relevant) < count:
+        if facts.has_effect or not 0 < len(relevant) < count:
             return computed
         inputs = itemgetter(*relevant)
         # The action keeps the other variables, so they come from the second of two joined states.

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 
 from ...base.diagnostics import Code, DiagnosticSink
 from ..core.terms import Builtin, Call, Definition, Literal, Term, subterms
 from ..library.index import REFUSED
 
-_REASONS = {"TLCGet": "it reads the state of TLC's own search", **REFUSED}
+FIGURES = frozenset({"stats", "diameter", "distinct", "generated", "queue"})
+"""The arguments of `TLCGet` that have a value in a claim about the search."""
+
 _ADVICE = "leave the formula out of the configuration, or replace its definition there with `<-`"
 
 
@@ -38,19 +40,37 @@ def asks_for_composition(assumption: Term) -> bool:
     return False
 
 
-def _advice_for(use: Builtin) -> str:
+def figure_of(use: Builtin) -> str | None:
+    """The name in a `TLCGet` or a `TLCSet` that is not about a register."""
     match use:
-        case Builtin("TLCGet", (Literal("level" | "diameter" | "duration" | "distinct"),)):
+        case Builtin("TLCGet" | "TLCSet", (Literal(str(name)), *_)):
+            return name
+    return None
+
+
+def refusal_of(use: Builtin, figures: Container[str] = ()) -> str:
+    """The reason why an operator has no value where some `figures` have one, if there is one."""
+    figure = figure_of(use)
+    if figure is not None and use.name == "TLCSet":
+        return "" if figure == "exit" else "it steers TLC's own search"
+    if figure is not None and figure not in figures:
+        return "it reads the state of TLC's own search"
+    return REFUSED.get(use.name, "")
+
+
+def _advice_for(use: Builtin) -> str:
+    match figure_of(use):
+        case "diameter" | "duration" | "distinct":
             return f"{_ADVICE}; --max-depth, --max-states and --time-limit end a search"
-        case Builtin("TLCGet", (Literal("config" | "revision" | "spec"),)):
+        case "revision" | "spec":
             return "it only asks how TLC was started, so remove the test or the ASSUME around it"
     return _ADVICE
 
 
 def refuse_effects(roots: Iterable[Term], sink: DiagnosticSink) -> None:
-    """Report each operator whose value is not a function of the state, at the author's line."""
+    """Report each operator that has no value in a step or a claim, at the author's line."""
     for use, entry in primitives_in(roots):
-        if use.name in _REASONS:
+        if reason := refusal_of(use):
             name = entry.definition.name if entry else use.name
-            message = f"{name} is not supported: {_REASONS[use.name]}"
+            message = f"{name} is not supported: {reason}"
             sink.error(Code.SUBSET, message, (entry or use).span, _advice_for(use))

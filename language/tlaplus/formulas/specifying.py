@@ -31,8 +31,10 @@ from .enabling import enabling_action, rewrite_enabled
 from .naming import unique
 from .permutations import group_of
 from .primitives import asks_for_composition, refuse_effects
+from .registers import refuse_deciding_reads
 from .rewriting import AND, applied, call_of, joined
 from .temporal import Conjunct, Form, conjuncts_of
+from .tlc import with_tlc_statements
 
 _PROGRESS = {
     Form.EVENTUALLY: PropertyKind.EVENTUALLY,
@@ -51,13 +53,14 @@ _TOO_LARGE = "its automaton is too large; split the formula, or use smaller sets
 _EXCLUDES_RUNS = "invariants and steps are checked without this conjunct of the specification"
 _UNKNOWN_CONJUNCT = "it rests on this conjunct of the specification, which cannot be assumed"
 _ONE_BEHAVIOUR = "give it a SPECIFICATION, or both INIT and NEXT"
-_POSTCONDITION = "a POSTCONDITION is not evaluated"
 
 
 def specification_of(module: ConfiguredModule, evaluator: Evaluator) -> Specification:
     """Check the assumptions of a module, and take its formulas apart. Raises SpecErrors."""
     with deep_stack():
-        return _Reader(module, evaluator).specification()
+        return with_tlc_statements(
+            module, evaluator, lambda ordinary: _Reader(ordinary, evaluator).specification()
+        )
 
 
 def _error(code: Code, message: str, span: SourceSpan, advice: str = "") -> SpecErrors:
@@ -85,8 +88,6 @@ class _Reader:
         rewrite_enabled(self._checked_formulas(), module)
         for assumption in self._assumptions:
             self._check_assumption(assumption)
-        for definition in module.postconditions:
-            self._leave_unchecked(definition, _POSTCONDITION, definition.span)
         behaviour = self._behaviour()
         if behaviour is None:
             return Specification(module, None, (), unchecked=tuple(self._unchecked))
@@ -124,6 +125,7 @@ class _Reader:
             ("INVARIANT", Level.STATE, module.invariants),
             ("CONSTRAINT", Level.STATE, module.constraints),
             ("ACTION_CONSTRAINT", Level.ACTION, module.action_constraints),
+            ("_POSSIBLE", Level.ACTION, module.possible),
             ("VIEW", Level.STATE, [module.view]),
             ("SYMMETRY", Level.CONSTANT, [module.symmetry]),
         ]
@@ -139,6 +141,7 @@ class _Reader:
                     advice = advice if keyword == "INVARIANT" else ""
                     sink.error(Code.DECLARATION, message, definition.span, advice)
         refuse_effects(roots, sink)
+        refuse_deciding_reads(roots, sink)
         sink.raise_if_any()
         return roots
 
@@ -188,7 +191,13 @@ class _Reader:
             return self._taken_apart(module.specification)
         if module.init and module.next:
             return call_of(module.init), call_of(module.next)
-        formulas = module.init, module.next, *module.invariants, *module.properties
+        formulas = (
+            module.init,
+            module.next,
+            *module.invariants,
+            *module.properties,
+            *module.possible,
+        )
         if named := next(filter(None, formulas), None):
             message = f"the configuration names {named.name}, but no behaviour"
             raise _error(Code.DECLARATION, message, named.span, _ONE_BEHAVIOUR)
@@ -257,7 +266,8 @@ class _Reader:
     def _check_subscript(self, subscript: Term) -> None:
         """Warn of variables that a stuttering step may change. Like TLC, we keep them."""
         listed = self._uses.of(subscript).variables
-        if missing := [it.name for it in self._module.variables if it.index not in listed]:
+        declared = (it for it in self._module.variables if it is not self._module.level)
+        if missing := [it.name for it in declared if it.index not in listed]:
             message = f"the subscript lacks {', '.join(missing)}, but is read as all variables"
             self._warnings.append(Diagnostic(Code.DECLARATION, message, subscript.span))
 

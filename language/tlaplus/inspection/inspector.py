@@ -16,16 +16,21 @@ from ..core.terms import Builtin, Term
 from ..core.values import State, Value
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..formulas.inputs import reads_files
 from ..formulas.primitives import primitives_in
 from ..public import PublicForm, exact_state, exact_value
 from ..syntax.errors import deep_stack
+from .aliases import alias_texts, is_usable
 from .conjuncts import Descent
+from .dead_ends import NearestStep
 from .guards import ActionWalk, Obstacle
 from .reads import places_read
 from .scopes import PartEvaluator, Scope
 from .texts import quoted, text_at, text_of_term
 
 _MOST_GUARDS = 8
+_LONGEST_LOGGED = 200  # characters
+_COMPARISONS = frozenset({"=", "#", "<", "<=", ">", ">=", r"\in", r"\notin", r"\subseteq"})
 
 
 class ModuleInspector:
@@ -94,7 +99,7 @@ class ModuleInspector:
         return f"{text} for {values}" if values else text
 
     def _shown(self, value: Value) -> Value:
-        return for_reading(self._form.value(value))
+        return for_reading(self._form.value(self._evaluator.inputs.hidden(value)))
 
     def _reads(self, formulas: Sequence[tuple[Term, Scope]]) -> Iterator[ReadValue]:
         _, scope = formulas[0]
@@ -164,6 +169,45 @@ class ModuleInspector:
         return "\n".join(
             repr(self._shown(value)) for own, value in outputs if own in (wanted, None)
         )
+
+    @deep_stack()
+    def aliased(self, states: Sequence[State]) -> list[str]:
+        """See `SourceInspector`."""
+        if not is_usable(self._specification.module):
+            return []
+        return list(alias_texts(self._evaluator, list(map(exact_state, states))))
+
+    @deep_stack()
+    def next_in_log(self, state: State) -> FalseFormula | None:
+        """See `SourceInspector`."""
+        exact = exact_state(state)
+        if not self._evaluator.inputs.has_files or self._may_move(exact):
+            return None
+        nearest = NearestStep(self._parts, exact)
+        for action in self._actions.values():
+            nearest.attempt(action.body)
+        if nearest.obstacle is None:
+            return None
+        term, scope, _, _ = nearest.obstacle
+        found = self._explained(term, scope)
+        return replace(found, bound=(*found.bound, *self._logged(term, scope)))
+
+    def _may_move(self, state: State) -> bool:
+        try:
+            steps = (self._evaluator.steps(action.body)(state) for action in self._actions.values())
+            return any(after != state for own in steps for _, after in own)
+        except EvaluationError:
+            return True
+
+    def _logged(self, term: Term, scope: Scope) -> Iterator[tuple[str, Value]]:
+        """Yield the sides of a comparison that come from a file, with their values."""
+        if not (isinstance(term, Builtin) and term.name in _COMPARISONS):
+            return
+        for side in filter(reads_files, term.arguments):
+            with contextlib.suppress(EvaluationError):
+                value = self._shown(self._parts.value(side, scope))
+                if len(repr(value)) <= _LONGEST_LOGGED:
+                    yield quoted(side.span), value
 
     @deep_stack()
     def variables_read(self, claim: str) -> frozenset[str]:

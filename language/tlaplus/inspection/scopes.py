@@ -55,6 +55,10 @@ class PartEvaluator:
         """The truth of a formula."""
         return self.value(term, scope) is TRUE
 
+    def elements(self, values: Value) -> list[Value]:
+        """The elements of a set, in order. Any other value has none."""
+        return self._order.sorted(values) if type(values) is frozenset else []
+
     def is_action(self, term: Term) -> bool:
         """True if a term reads the next state."""
         return self.uses.of(term).level >= Level.ACTION
@@ -83,7 +87,7 @@ class PartEvaluator:
             return
         first, *others = bounds
         domain = None if first.domain is None else self.value(first.domain, scope)
-        for element in self._order.sorted(domain) if type(domain) is frozenset else ():
+        for element in self.elements(domain):
             values = element if first.is_tuple else (element,)
             if type(values) is tuple and len(values) == len(first.names):
                 inner = replace(

@@ -16,7 +16,8 @@ from ..core.specification import Claim, ConfiguredModule, Fairness, Specificatio
 from ..core.terms import Call, Let, Literal, Term
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, ModelValue, Value
-from ..formulas.primitives import refuse_effects
+from ..evaluation.generation.facts import EFFECTS
+from ..formulas.primitives import primitives_in, refuse_effects
 from ..formulas.rewriting import copied
 from ..syntax.errors import deep_stack
 from .mistakes import Rewriter, mistakes_at, mistakes_in, written_terms
@@ -83,6 +84,8 @@ class ModuleVariants(Generic[_Instance]):
             sink.raise_if_any()
         except SpecErrors as errors:
             raise UsageError(f"in the condition: {errors.diagnostics[0].message}") from None
+        if any(use.name in EFFECTS for use, _ in primitives_in([formula])):
+            raise UsageError("the condition uses a register, which is no part of a state")
         if self._uses.of(formula).level is Level.TEMPORAL:
             raise UsageError("the condition is a temporal formula: describe a state or a step")
         return self._with_claims([self._witness(name, formula)])

@@ -14,24 +14,28 @@ PARAMETER_ARITIES: Mapping[str, tuple[int, ...]] = {
     "FoldLeft": (2, 0, 0),
     "DotDiGraph": (0, 1, 1),
     "CausalOrder": (0, 1, 1, 1),
+    "TLCGetAndSet": (0, 2, 0, 0),
 }
 """The primitives that take operators, which the declaration of a constant cannot say."""
 
+VARIABLE = "IOEnv[_]"
+HAS_VARIABLE = r"_ \in DOMAIN IOEnv"
+FILE_READERS = frozenset({"JsonDeserialize", "ndJsonDeserialize", "CSVRead", "CSVRecords"})
+READERS = FILE_READERS | {"IOEnv", VARIABLE, HAS_VARIABLE}
+"""The primitives that read a file or the environment."""
+
+RANDOM = frozenset({"RandomElement", "RandomSubset", "RandomSetOfSubsets", "RandomSubsetSet"})
+"""The primitives that draw at random. The reader gives each use a further argument, its salt."""
+
 _NAMES_BY_REASON = {
-    "it is random, so a check could not be repeated": (
-        "RandomElement RandomSubset RandomSetOfSubsets RandomSubsetSet TestRandomSetOfSubsets"
-    ),
     "it runs another program": "IOExec IOEnvExec IOExecTemplate IOEnvExecTemplate",
-    "it reads a file": (
-        "IODeserialize Deserialize JsonDeserialize ndJsonDeserialize CSVRead CSVRecords"
-    ),
+    "only files of JSON, NDJSON and CSV are read": "IODeserialize Deserialize",
     "it writes a file": (
         "IOSerialize Serialize JsonSerialize ndJsonSerialize CSVWrite CSVWriteRecord SVGSerialize"
     ),
-    "it reads the environment": "IOEnv",
     "it reads the clock": "JavaTime",
     "it asks the user": "PickSuccessor",
-    "it keeps values outside the state": "TLCSet TLCGetOrDefault TLCDefer",
+    "it keeps values outside the state": "TLCGetOrDefault TLCGetAndSet TLCDefer",
     "it depends on the path that a search took": (
         "Trace CounterExample ToTrace _TETrace _TEPosition"
     ),
@@ -39,7 +43,8 @@ _NAMES_BY_REASON = {
     "only Apalache gives it a value": "Gen",
     "only TLC's Java code gives it a value": (
         "Any AssertError TLCModelValue TLCFP TLCEvalDefinition ToJson ToJsonArray ToJsonObject "
-        "DotDiGraph SVGElemToString NodeOfRingNetwork NodesOfDirectedMultiGraph CausalOrder"
+        "DotDiGraph SVGElemToString NodeOfRingNetwork NodesOfDirectedMultiGraph CausalOrder "
+        "TestRandomSetOfSubsets"
     ),
 }
 

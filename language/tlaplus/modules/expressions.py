@@ -30,6 +30,7 @@ from .scope import (
     place_of,
 )
 from .selectors import selected
+from .tlc import builtin_of
 
 _BOOLEANS = {"TRUE": TRUE, "FALSE": FALSE}
 
@@ -211,7 +212,7 @@ class ExpressionResolver(ABC):
 
     def builtin(self, name: str, arguments: tuple[Term, ...], span: SourceSpan) -> terms.Builtin:
         """The term of a built-in operator."""
-        return terms.Builtin(name, arguments, span)
+        return builtin_of(name, arguments, span)
 
     def applied(
         self,

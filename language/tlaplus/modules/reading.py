@@ -5,6 +5,7 @@ from __future__ import annotations
 import linecache
 import os
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -32,17 +33,18 @@ def read_module(
     cfg: str | Path | None = None,
     overrides: Mapping[str, str] | None = None,
     search_path: Iterable[str | Path] = (),
+    seed: int = 0,
 ) -> ConfiguredModule:
     """Read a module and those that it uses, and apply a configuration. Raises SpecErrors.
 
     The default `cfg` is beside the module, with its name. Each of the `overrides` is a value as a
-    configuration writes it, or `<- Definition`.
+    configuration writes it, or `<- Definition`. Random operators follow the `seed`.
     """
     finder = ModuleFinder(Path(path), search_path)
     cfg_path = Path(path).with_suffix(".cfg") if cfg is None else Path(cfg)
     try:
         with deep_stack():
-            module = _read(finder, cfg_path, overrides or {})
+            module = _read(finder, cfg_path, overrides or {}, seed)
     except SpecErrors as errors:
         if errors.diagnostics[0].code in (Code.NAME, Code.SOURCE, Code.DECLARATION):
             require_translations(finder.sources.values())
@@ -52,7 +54,9 @@ def read_module(
     return module
 
 
-def _read(finder: ModuleFinder, cfg: Path, overrides: Mapping[str, str]) -> ConfiguredModule:
+def _read(
+    finder: ModuleFinder, cfg: Path, overrides: Mapping[str, str], seed: int
+) -> ConfiguredModule:
     if not os.path.exists(cfg):
         Resolution(finder)  # The mistakes of the module come first.
         raise _no_configuration(cfg)
@@ -66,7 +70,10 @@ def _read(finder: ModuleFinder, cfg: Path, overrides: Mapping[str, str]) -> Conf
         _require_known(resolution, setting)
     apply_assignments(resolution, assignments)
     mark_recursive(resolution.cycle_candidates)
-    return _configured(resolution, configuration, cfg)
+    module = replace(_configured(resolution, configuration, cfg), seed=seed)
+    module = resolution.tlc_uses.with_level(module)
+    resolution.tlc_uses.add_salts((defined.definition for defined in resolution.defined), module)
+    return module
 
 
 def _no_configuration(path: Path) -> SpecErrors:
@@ -150,6 +157,9 @@ def _configured(
         alias=single("ALIAS"),
         postconditions=several("POSTCONDITION"),
         check_deadlock=configuration.check_deadlock is not False,
+        possible=several("_POSSIBLE"),
+        periodic=single("_PERIODIC"),
+        folder=root.source.path.parent,
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
@@ -32,6 +32,7 @@ from .scope import (
     is_from_library,
     place_of,
 )
+from .tlc import TlcUses
 
 MAX_MODULE_DEPTH = 100
 MAX_INSTANTIATIONS = 2000
@@ -72,6 +73,7 @@ class Resolution:
         self.finder = finder
         self.targets = targets
         self.notation = Notation()
+        self.tlc_uses = TlcUses()
         self.variables: list[terms.Variable] = []
         self.constants: dict[str, Definition] = {}
         self.defined: list[Defined] = []
@@ -410,6 +412,16 @@ class ModuleResolver(ExpressionResolver):
                 if isinstance(meaning, Defined) and (variable := meaning.definition.substitutes):
                     self._resolution.own_variables.setdefault(span, set()).add(variable)
         return super().builtin(name, arguments, span)
+
+    def applied(
+        self,
+        meaning: Meaning,
+        arguments: tuple[Term, ...],
+        given: Mapping[Name, Term],
+        span: SourceSpan,
+    ) -> Term:
+        """See `ExpressionResolver`."""
+        return self._resolution.tlc_uses.noted(super().applied(meaning, arguments, given, span))
 
     def substituted_variable(
         self, head: tree.Declared, node: tree.Expression, taken: Collection[Meaning]

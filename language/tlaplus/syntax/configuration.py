@@ -17,7 +17,7 @@ from .tokens import END, NAME, NUMBER, STRING, tokenize
 from .tree import Declared
 
 _SECTION = re.compile(r"^----+ *CONFIG +\w+ *----+", re.MULTILINE)
-_SINGLE = ("SPECIFICATION", "INIT", "NEXT", "SYMMETRY", "VIEW", "ALIAS")
+_SINGLE = ("SPECIFICATION", "INIT", "NEXT", "SYMMETRY", "VIEW", "ALIAS", "_PERIODIC")
 _PLURALS = {
     "CONSTANTS": "CONSTANT",
     "INVARIANTS": "INVARIANT",
@@ -26,8 +26,8 @@ _PLURALS = {
     "ACTION_CONSTRAINTS": "ACTION_CONSTRAINT",
     "POSTCONDITIONS": "POSTCONDITION",
 }
-_EXPERIMENTAL = ("_PERIODIC", "_RL_REWARD", "_POSSIBLE")
-KEYWORDS = (*_SINGLE, *_PLURALS, *_PLURALS.values(), "CHECK_DEADLOCK", *_EXPERIMENTAL)
+_EXPERIMENTAL = ("_RL_REWARD",)
+KEYWORDS = (*_SINGLE, *_PLURALS, *_PLURALS.values(), "CHECK_DEADLOCK", "_POSSIBLE", *_EXPERIMENTAL)
 _BOOLEANS = {"TRUE": TRUE, "FALSE": FALSE}
 _VALUES = (
     "a value is a number, a string, TRUE, FALSE, a model value or a set of values; "

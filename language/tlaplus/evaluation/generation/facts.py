@@ -15,6 +15,7 @@ LARGE = 1000
 """The size at which counting stops. A recursive definition has it."""
 
 LOOPS = frozenset({"ENABLED", "FoldLeft", "SelectSeq", "UNION"})
+EFFECTS = frozenset({"TLCGet", "TLCSet"})
 _SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
 _SUBSCRIPTED = frozenset({"UNCHANGED", "[]_", "<<>>_"})
 _PRIMING = _SUBSCRIPTED | {"'", r"\cdot"}
@@ -39,6 +40,7 @@ class Facts(NamedTuple):
     has_assertion: bool = False
     has_loop: bool = False
     has_infinite_set: bool = False
+    has_effect: bool = False
     size: int = 1
 
     def joined(self, other: Facts) -> Facts:
@@ -54,6 +56,7 @@ class Facts(NamedTuple):
             self.has_assertion or other.has_assertion,
             self.has_loop or other.has_loop,
             self.has_infinite_set or other.has_infinite_set,
+            self.has_effect or other.has_effect,
             min(self.size + other.size, LARGE),
         )
 
@@ -67,7 +70,7 @@ class Facts(NamedTuple):
     @property
     def is_constant(self) -> bool:
         """True if the value is the same in every state and scope."""
-        if self.variables or self.has_prime or self.has_label:
+        if self.variables or self.has_prime or self.has_label or self.has_effect:
             return False
         return not any(isinstance(symbol, Name) for symbol in self.free)
 
@@ -181,6 +184,8 @@ class FactTable:
             return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)
         if term.name == "Assert":
             return facts._replace(has_assertion=True)
+        if term.name in EFFECTS:
+            return facts._replace(has_effect=True)
         if term.name in _INFINITE:
             return facts._replace(has_infinite_set=True)
         return facts

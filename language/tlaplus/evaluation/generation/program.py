@@ -14,9 +14,11 @@ from ...core.terms import Term
 from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of, type_letter_of
 from ..runtime import comparing, functions, lazy, sets, steps
 from ..runtime.failures import Failure
+from ..runtime.inputs import Inputs
 from ..runtime.memos import MemoPool
-from ..runtime.primitives import primitives, truth
-from .facts import FactTable
+from ..runtime.primitives import outer_primitives, primitives, truth
+from ..runtime.registers import Registers
+from .facts import EFFECTS, FactTable
 from .scopes import Captured, Phase
 
 
@@ -98,7 +100,10 @@ class Program:
         self.order = module.order
         self.memos = memos
         self.facts = FactTable()
+        self.inputs = Inputs(module.folder)
+        self.registers = Registers()
         self.primitives = primitives(module.order, enumerator.ordered)
+        self.primitives |= outer_primitives(self.inputs, self.registers)
         self.blank = (None,) * len(module.variables)
         self.lines: dict[str, list[Line]] = {}
         self.uses: dict[terms.Definition, terms.Call] = {}
@@ -157,7 +162,7 @@ class Program:
         match term:
             case terms.Call(definition, ()) if not definition.is_recursive:
                 return self.folded(definition.body)
-            case terms.Builtin(name, arguments) if name in self.primitives:
+            case terms.Builtin(name, arguments) if name in self.primitives and name not in EFFECTS:
                 primitive = self.primitives[name]
                 values = []
                 for position, argument in enumerate(arguments):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice, product
+from random import Random
 from typing import Any
 
 from ...core.order import ValueOrder
@@ -61,6 +62,10 @@ class LazySet(Lazy):
         """The elements, in order if `of` is. There must be some, and finitely many."""
         raise NotImplementedError
 
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        """An element, each with the same probability. There must be some, and finitely many."""
+        return chance.choice(tuple(of(self)))
+
     def is_finite(self) -> bool:
         """`IsFiniteSet`."""
         return self.size() < math.inf or all(map(is_finite, self.parts))
@@ -89,6 +94,13 @@ class LazySet(Lazy):
 def whole(value: Value) -> Value:
     """A value that is not lazy."""
     return value.whole() if isinstance(value, Lazy) else value
+
+
+def drawn(values: Value, chance: Random, of: Elements) -> Value:
+    """A random element of a finite set that is not empty."""
+    if isinstance(values, LazySet):
+        return values.drawn(chance, of)
+    return chance.choice(tuple(of(values)))
 
 
 def checked_set(value: Value) -> Value:

@@ -10,9 +10,13 @@ from typing import NamedTuple
 from ...core.order import ValueOrder
 from ...core.printing import shown
 from ...core.values import FALSE, TRUE, Boolean, Value, function_of
+from ...library.index import HAS_VARIABLE, VARIABLE
 from . import comparing, functions, lazy, sets
+from .draws import Draws
 from .failures import FailedAssertion, Failure, TooLarge, expected
+from .inputs import Inputs
 from .lazy import Elements, Lazy
+from .registers import Registers
 
 MIN_INTEGER = -(2**31)
 MAX_INTEGER = 2**31 - 1
@@ -168,8 +172,28 @@ _PRIMITIVES = {
 
 def primitives(order: ValueOrder, ordered: Elements) -> dict[str, Primitive]:
     """All primitives, by their names. Some depend on the order of values."""
+    draws = Draws(order, ordered)
     return _PRIMITIVES | {
         "UNION": Primitive(lambda parts: sets.union_of_all(ordered(parts)), frozenset),
         "SetToSeq": Primitive(lambda values: tuple(ordered(values)), tuple),
         "ToString": Primitive(lambda value: shown(value, order), str),
+        "RandomElement": Primitive(draws.element, object, _FIRST),
+        "RandomSubset": Primitive(draws.subset, frozenset, _SECOND),
+        "RandomSetOfSubsets": Primitive(draws.subsets_of_size, frozenset),
+        "RandomSubsetSet": Primitive(draws.subsets_by_chance, frozenset),
+    }
+
+
+def outer_primitives(inputs: Inputs, registers: Registers) -> dict[str, Primitive]:
+    """The primitives whose values come from outside the module and its state."""
+    return {
+        "IOEnv": Primitive(inputs.environment),
+        VARIABLE: Primitive(inputs.variable, str),
+        HAS_VARIABLE: Primitive(inputs.has_variable, bool),
+        "JsonDeserialize": Primitive(inputs.json),
+        "ndJsonDeserialize": Primitive(inputs.ndjson, tuple),
+        "CSVRead": Primitive(inputs.csv, tuple),
+        "CSVRecords": Primitive(inputs.csv_records, int),
+        "TLCGet": Primitive(registers.get),
+        "TLCSet": Primitive(registers.set, bool),
     }

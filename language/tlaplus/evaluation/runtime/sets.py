@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from itertools import combinations, product
+from random import Random
 
 from ...core.values import Function, Value, function_of
 from .comparing import check_elements, check_kinds, equal
@@ -18,6 +19,7 @@ from .lazy import (
     buildable,
     checked_set,
     checked_size,
+    drawn,
     includes,
     is_finite,
     member,
@@ -69,6 +71,9 @@ class _Interval(LazySet):
     def elements(self, of: Elements) -> Iterable[Value]:
         return self.numbers
 
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        return chance.choice(self.numbers)
+
 
 class _Subsets(LazySet):
     description = "a set of the form SUBSET S"
@@ -83,6 +88,9 @@ class _Subsets(LazySet):
         items = tuple(of(self.parts[0]))
         for size in range(len(items) + 1):
             yield from map(frozenset, combinations(items, size))
+
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        return frozenset(item for item in of(self.parts[0]) if chance.getrandbits(1))
 
 
 class _Sequences(LazySet):
@@ -120,6 +128,10 @@ class _Functions(LazySet):
             return rows
         return (function_of(zip(keys, row, strict=True)) for row in rows)
 
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        domain, results = self.parts
+        return function_of((key, drawn(results, chance, of)) for key in of(domain))
+
 
 class _Tuples(LazySet):
     description = r"a set of the form S \X T"
@@ -138,6 +150,9 @@ class _Tuples(LazySet):
     def elements(self, of: Elements) -> Iterable[Value]:
         return product(*map(of, self.parts))
 
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        return tuple(drawn(part, chance, of) for part in self.parts)
+
 
 class _Records(_Tuples):
     description = "a set of records"
@@ -155,6 +170,9 @@ class _Records(_Tuples):
 
     def elements(self, of: Elements) -> Iterable[Value]:
         return (Function(zip(self._fields, row, strict=True)) for row in super().elements(of))
+
+    def drawn(self, chance: Random, of: Elements) -> Value:
+        return Function(zip(self._fields, super().drawn(chance, of), strict=True))
 
 
 class _Union(LazySet):

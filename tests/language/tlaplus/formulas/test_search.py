@@ -49,7 +49,7 @@ def kinds(result):
         ("P == <>(x > 1)", "PROPERTY P", "holds", 4),
         ("P == <>(x > 9)", "PROPERTY P", "inconclusive", 4),
         ("A == FALSE  P == <>(x > 1)", "ACTION_CONSTRAINT A PROPERTY P", "inconclusive", 1),
-        ('P == TLCGet("stats").diameter = 3', "POSTCONDITION P", "inconclusive", 4),
+        ('P == TLCGet("stats").diameter = 3', "POSTCONDITION P", "holds", 4),
     ],
 )
 def test_what_a_constraint_cuts_off_is_judged_but_not_counted(search, text, cfg, verdict, states):
@@ -113,9 +113,9 @@ def test_keys_are_equal_exactly_within_an_orbit():
     ("text", "cfg", "message"),
     [
         (r"ASSUME TRUE /\ 1 > 2", "", "the assumption is false"),
-        ("I == TLCSet(1, x)", BOUNDED + "INVARIANT I", "TLCSet is not supported"),
-        ('I == TLCGet("level") < 3', BOUNDED + "I", "TLCGet is not supported"),
-        ("I == x = RandomElement({1})", "INIT I NEXT Next", "RandomElement is not supported"),
+        ('I == TLCSet("pause", x)', BOUNDED + "INVARIANT I", "TLCSet is not supported"),
+        ('I == TLCGet("duration") < 3', BOUNDED + "I", "TLCGet is not supported"),
+        ("I == x = JavaTime", "INIT I NEXT Next", "JavaTime is not supported"),
         ('I == IOExec(<<"true">>).exitValue = 0', BOUNDED + "I", "IOExec is not supported"),
         ("I == []Low", BOUNDED + "INVARIANT I", "I is a temporal formula"),
         ("I == {1}", BOUNDED + "SYMMETRY I", "not a set of permutations"),
@@ -130,7 +130,7 @@ def test_a_refusal_has_its_line(read, text, cfg, message):
 
 
 def test_an_alias_is_named_and_its_effects_are_not_refused(search):
-    result = search(COUNTER + 'A == [level |-> TLCGet("level")]', BOUNDED + "ALIAS A")
+    result = search(COUNTER + "A == [time |-> JavaTime]", BOUNDED + "ALIAS A")
     assert result.verdict.value == "holds"
     assert OmissionKind.UNUSED_ALIAS in kinds(result)
 

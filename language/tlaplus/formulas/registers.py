@@ -1,0 +1,83 @@
+"""Keeps registers from deciding a step or a claim, which a trace could then not repeat."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ...base.diagnostics import Code, DiagnosticSink
+from ..core.terms import (
+    Binder,
+    Binding,
+    Builtin,
+    Call,
+    Case,
+    Definition,
+    Let,
+    Literal,
+    Term,
+    subterms,
+)
+from ..core.uses import Level, UseTable
+from ..core.values import TRUE
+from .primitives import figure_of, primitives_in
+
+_ACCUMULATING = frozenset({"+", "*", "Append", r"\o"})
+_MISPLACED = "a register can be read only by a POSTCONDITION, or by a conjunct that is always true"
+_ADVICE = "an example is `IF x > TLCGet(0) THEN TLCSet(0, x) ELSE TRUE`"
+
+
+def reads_registers(term: Term) -> bool:
+    """True if a term can reach a `TLCGet` of a register."""
+    return any(_is_read(use) for use, _ in primitives_in([term]))
+
+
+def counts_evaluations(roots: Iterable[Term]) -> bool:
+    """True if a register may be added to, so that it depends on how often a formula is used."""
+    values = (use.arguments[1] for use, _ in primitives_in(roots) if use.name == "TLCSet")
+    return any(
+        use.name in _ACCUMULATING
+        for value in filter(reads_registers, values)
+        for use, _ in primitives_in([value])
+    )
+
+
+def refuse_deciding_reads(roots: Iterable[Term], sink: DiagnosticSink) -> None:
+    """Report each read of a register on which the value of a formula may depend."""
+    uses = UseTable()
+    seen: set[Definition] = set()
+    waiting = list(filter(reads_registers, roots))
+    while waiting:
+        term = waiting.pop()
+        if _is_always_true(term, uses):
+            continue
+        waiting += subterms(term)
+        if isinstance(term, Builtin) and _is_read(term):
+            sink.error(Code.SUBSET, _MISPLACED, term.span, _ADVICE)
+        elif isinstance(term, Call) and term.definition not in seen:
+            seen.add(term.definition)
+            waiting.append(term.definition.body)
+
+
+def _is_read(use: Builtin) -> bool:
+    return use.name == "TLCGet" and figure_of(use) is None
+
+
+def _is_always_true(term: Term, uses: UseTable) -> bool:
+    """True for a formula that only sets registers or prints, and assigns no variable."""
+    match term:
+        case Literal(value):
+            return value is TRUE
+        case Builtin("TLCSet" | "PrintT"):
+            return True
+        case Builtin("/\\", parts):
+            return all(_is_always_true(part, uses) for part in parts)
+        case Builtin("\\/", parts) if uses.of(term).level < Level.ACTION:
+            return any(_is_always_true(part, uses) for part in parts)
+        case Builtin("=>", (_, body)) | Let(_, body) | Binding(Binder.FORALL, _, body):
+            return _is_always_true(body, uses)
+        case Case(arms, other):
+            results = [result for _, result in arms] + ([other] if other else [])
+            return all(_is_always_true(result, uses) for result in results)
+        case Call(definition) if not definition.is_recursive:
+            return _is_always_true(definition.body, uses)
+    return False

@@ -1,0 +1,157 @@
+"""The parts of a specification that ask about TLC's search, and not about behaviours."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container, Iterator
+from dataclasses import replace
+
+from ...base.kinds import PropertyKind
+from ..core.specification import (
+    Claim,
+    ConfiguredModule,
+    EvaluatorNeed,
+    SearchFormula,
+    Specification,
+    UncheckedFormula,
+)
+from ..core.terms import Builtin, Call, Definition, Literal, Term, Variable
+from ..core.uses import Level, UseTable
+from ..evaluation.evaluator import Evaluator
+from ..library.index import RANDOM
+from .inputs import read_inputs
+from .naming import unique
+from .primitives import FIGURES, figure_of, primitives_in, refusal_of
+from .registers import counts_evaluations, reads_registers
+from .rewriting import AND, applied, call_of
+
+_NEEDS_SEARCH = "only a complete search without a violation, state by state, evaluates it"
+_COUNTS = "a register counts evaluations, and TLC makes another number of them"
+
+
+def with_tlc_statements(
+    module: ConfiguredModule,
+    evaluator: Evaluator,
+    take_apart: Callable[[ConfiguredModule], Specification],
+) -> Specification:
+    """The specification that `take_apart` makes, and all that is TLC's own. Raises SpecErrors."""
+    of_queue = {source: _of_queue(source, module) for source in module.properties}
+    ordinary = tuple(source for source, formula in of_queue.items() if formula is None)
+    with evaluator.inputs.opened():
+        found = take_apart(replace(module, properties=ordinary))
+        others = filter(None, (module.alias, *module.postconditions))
+        read_inputs((*module.assumptions, *module.formulas), map(call_of, others), evaluator)
+    evaluator.registers.keep_as_initial()
+    unchecked = [_postcondition(source, module) for source in module.postconditions]
+    unchecked += filter(None, of_queue.values())
+    found = replace(
+        found,
+        claims=(*found.claims, *_witnesses(found)),
+        unchecked=(*unchecked, *found.unchecked),
+        inputs=evaluator.inputs.read(),
+    )
+    found = replace(found, evaluator_need=next(_needs(found, evaluator), None))
+    if module.level is not None:
+        found = _with_level(found, module.level)
+    is_whole = found.view and len(_listed_variables(found.view)) == len(module.variables)
+    if is_whole and (module.level or found.inputs):  # Under a view, no progress is judged.
+        found = replace(found, view=None)
+    return found
+
+
+def objection_to(term: Term, module: ConfiguredModule, figures: Container[str]) -> str:
+    """The reason why a formula beside the checked ones cannot be evaluated, if there is one."""
+    for use, _ in primitives_in([term]):
+        if reason := refusal_of(use, figures):
+            return f"{use.name} is not supported: {reason}"
+        if use.name == "ENABLED" and use.span in module.own_variables:
+            return "it has an ENABLED about variables that an instance replaces"
+    return ""
+
+
+def draws_in(module: ConfiguredModule) -> list[Builtin]:
+    """The uses of random operators on which a verdict rests."""
+    roots = (*module.assumptions, *module.formulas, *map(call_of, module.postconditions))
+    return [use for use, _ in primitives_in(roots) if use.name in RANDOM]
+
+
+def _postcondition(source: Definition, module: ConfiguredModule) -> UncheckedFormula:
+    term = call_of(source)
+    reason = objection_to(term, module, FIGURES)
+    uses = UseTable().of(term)
+    if uses.variables or uses.level > Level.STATE:
+        reason = "a POSTCONDITION cannot depend on a variable"
+    elif reads_registers(term) and counts_evaluations(module.formulas):
+        reason = _COUNTS
+    formula = None if reason else SearchFormula(term)
+    return UncheckedFormula(source.name, reason or _NEEDS_SEARCH, source.span, formula)
+
+
+def _of_queue(source: Definition, module: ConfiguredModule) -> UncheckedFormula | None:
+    """A property `[](P => []Q)` that reads the figures of the search, if it is one."""
+    match source.body:
+        case Builtin("[]", (Builtin("=>", (premise, Builtin("[]", (predicate,)))),)):
+            both = applied(AND, premise, predicate)
+        case _:
+            return None
+    if not any(figure_of(use) in FIGURES for use, _ in primitives_in([predicate])):
+        return None
+    if objection_to(premise, module, ()) or objection_to(predicate, module, FIGURES):
+        return None
+    if reads_registers(both) or UseTable().of(both).level > Level.STATE:
+        return None
+    formula = SearchFormula(predicate, premise)
+    return UncheckedFormula(source.name, _NEEDS_SEARCH, source.span, formula)
+
+
+def _witnesses(specification: Specification) -> Iterator[Claim]:
+    uses = UseTable()
+    names = ["deadlock", *(claim.name for claim in specification.claims)]
+    for source in specification.module.possible:
+        names = list(unique([*names, source.name]))
+        is_action = uses.of_definition(source).level is Level.ACTION
+        kind = PropertyKind.SOMETIMES_STEP if is_action else PropertyKind.SOMETIMES
+        yield Claim(names[-1], source.name, kind, call_of(source), source.span)
+
+
+def _needs(specification: Specification, evaluator: Evaluator) -> Iterator[EvaluatorNeed]:
+    """The reasons why compiled code cannot take the evaluator's place."""
+    uses = UseTable()
+    for use, _ in primitives_in(specification.module.formulas):
+        if use.name in ("TLCGet", "TLCSet"):
+            yield EvaluatorNeed("registers depend on the order of the search", use.span)
+        elif use.name in RANDOM and (uses.of(use).level or uses.of(use).names):
+            yield EvaluatorNeed(f"{use.name} is not drawn once and for all", use.span)
+    for part in specification.unchecked:
+        if part.of_search and part.of_search.when:
+            yield EvaluatorNeed(f"{part.source} depends on the order of the search", part.span)
+        elif part.of_search and evaluator.inputs.has_files:
+            yield EvaluatorNeed(f"{part.source} may need the longest run along a log", part.span)
+
+
+def _with_level(specification: Specification, level: Variable) -> Specification:
+    """Count the steps in a variable. A view hides it, so each state keeps its first level."""
+    assert specification.init is not None
+    one = Literal(1, level.span)
+    counting = applied("=", applied("'", level), applied("+", level, one))
+    others = tuple(variable for variable in specification.module.variables if variable is not level)
+    return replace(
+        specification,
+        init=Builtin(AND, (specification.init, applied("=", level, one)), specification.init.span),
+        actions=tuple(
+            replace(action, body=applied(AND, counting, action.body))
+            for action in specification.actions
+        ),
+        view=specification.view or Builtin("tuple", others, level.span),
+    )
+
+
+def _listed_variables(term: Term) -> set[int]:
+    """The variables that stand by themselves in nested tuples."""
+    match term:
+        case Variable():
+            return {term.index}
+        case Builtin("tuple", parts):
+            return {index for part in parts for index in _listed_variables(part)}
+        case Call(definition, ()) if not definition.is_recursive:
+            return _listed_variables(definition.body)
+    return set()

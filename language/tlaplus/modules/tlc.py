@@ -1,0 +1,86 @@
+"""Turns uses of TLC's own operators into functions of the state, where they can be that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from ...base.kinds import SourceSpan
+from ..core import terms
+from ..core.specification import ConfiguredModule
+from ..core.structure import parts_of
+from ..core.terms import Builtin, Call, Definition, Literal, Name, Term
+from ..core.uses import Level, UseTable
+from ..core.values import Function
+from ..library.index import HAS_VARIABLE, RANDOM, VARIABLE
+
+_CONFIGURATION = Function(mode="bfs", worker=1)
+_LEVEL = "TLCLevel"
+
+
+def builtin_of(name: str, arguments: tuple[Term, ...], span: SourceSpan) -> Builtin:
+    """A built-in operator. One that needs a single variable of `IOEnv` reads only that."""
+    match name, arguments:
+        case "apply", (Builtin("IOEnv"), key):
+            return Builtin(VARIABLE, (key,), span)
+        case r"\in" | r"\notin", (key, Builtin("DOMAIN", (Builtin("IOEnv"),))):
+            test = Builtin(HAS_VARIABLE, (key,), span)
+            return test if name == r"\in" else Builtin("~", (test,), span)
+    return Builtin(name, arguments, span)
+
+
+class TlcUses:
+    """The uses of the level and of random operators in a spec."""
+
+    def __init__(self) -> None:
+        self._level: Definition | None = None
+        self._draws: dict[Term, int] = {}
+
+    def noted(self, term: Term) -> Term:
+        """The term that stands for the use of an operator."""
+        match term:
+            case Builtin("TLCGet", (Literal("config"),)):
+                return Literal(_CONFIGURATION, term.span)
+            case Builtin("TLCGet", (Literal("level"),)):
+                self._level = self._level or Definition('TLCGet("level")', (), term, term.span)
+                return Call(self._level, (), term.span)
+            case Builtin(name) if name in RANDOM:
+                self._draws[term] = len(self._draws)
+        return term
+
+    def with_level(self, module: ConfiguredModule) -> ConfiguredModule:
+        """The module with a further variable for the level, if a checked formula reads that."""
+        level = self._level
+        if level is None or not module.variables or level not in parts_of(module.formulas):
+            return module
+        name = _LEVEL
+        while any(variable.name == name for variable in module.variables):
+            name += "_"
+        variable = level.body = terms.Variable(name, len(module.variables), level.span)
+        return replace(module, variables=(*module.variables, variable), level=variable)
+
+    def add_salts(self, definitions: Iterable[Definition], module: ConfiguredModule) -> None:
+        """Give each draw all that it varies with: its place, bound names and an action's state."""
+        if not self._draws:
+            return
+        uses = UseTable()
+        state = tuple(variable for variable in module.variables if variable is not module.level)
+        outermost = [definition for definition in definitions if not definition.is_local]
+        actions = {it for it in outermost if uses.of_definition(it).level is Level.ACTION}
+        for definition in outermost:
+            seed = Literal(module.seed, definition.span)
+            self._salt(definition.body, (seed, *state) if definition in actions else (seed,), ())
+
+    def _salt(self, term: Term, salt: tuple[Term, ...], bound: tuple[Name, ...]) -> None:
+        for part in terms.subterms(term):
+            own: tuple[Name, ...] = ()
+            if isinstance(term, terms.Binding) and part is term.body:
+                own = tuple(name for each in term.bounds for name in each.names)
+            self._salt(part, salt, bound + own)
+        if isinstance(term, terms.Let):
+            for definition in term.definitions:
+                self._salt(definition.body, salt, bound)
+        if isinstance(term, Builtin) and term in self._draws:
+            place = Literal(self._draws.pop(term), term.span)
+            names = (terms.Reference(name, (), term.span) for name in bound)
+            term.arguments += (Builtin("tuple", (place, *salt, *names), term.span),)

@@ -1,0 +1,253 @@
+"""Specs that use TLC's own operators and statements, from the command line."""
+
+import shlex
+from pathlib import Path
+
+import pytest
+
+from quorate.api.cache.entries import source_digest
+from quorate.api.catalog.registry import find
+
+RING = "VARIABLE x\nInit == x = 0\nNext == x' = (x + 1) % 4\n"
+DOOR = r"""
+Log == ndJsonDeserialize(IF "DOOR_LOG" \in DOMAIN IOEnv THEN IOEnv.DOOR_LOG ELSE "door.ndjson")
+VARIABLES open, l
+Is(event) == l <= Len(Log) /\ Log[l].event = event /\ l' = l + 1
+Knock == ~open /\ Is("knock") /\ UNCHANGED open
+Swing == /\ Is("swing")
+         /\ open' = ~open
+         /\ open' = Log[l].open
+Init == open = FALSE /\ l = 1
+Next == Knock \/ Swing
+Spec == Init /\ [][Next]_<<open, l>> /\ WF_l(Next)
+ByDepth == TLCGet("stats").diameter = Len(Log) + 1
+ByProgress == <>(l > Len(Log))
+ByQueue == [](l <= Len(Log) => [](TLCGet("queue") = 1 \/ l > Len(Log)))
+ByRegister == TLCGet(7) > Len(Log)
+Furthest == IF l > TLCGet(7) THEN TLCSet(7, l) ELSE TRUE
+Ends == l = Len(Log) => TLCSet("exit", TRUE)
+Whole == <<open, l>>
+ASSUME TLCSet(7, 0) /\ TLCGet("config").mode = "bfs" /\ TLCGet("config").worker = 1
+"""
+ACCEPTING = {
+    "ByDepth": "POSTCONDITION ByDepth",
+    "ByProgress": "PROPERTY ByProgress VIEW Whole",
+    "ByQueue": "PROPERTY ByQueue ACTION_CONSTRAINT Ends",
+    "ByRegister": "POSTCONDITION ByRegister CONSTRAINT Furthest",
+}
+
+
+@pytest.fixture
+def check(quorate):
+    """Write the module M, whose body begins in line 2, and check it."""
+
+    def ran(body, cfg, *words):
+        modules = "Integers, Sequences, FiniteSets, TLC, IOUtils, Json, CSV, Randomization"
+        Path("M.tla").write_text(f"---- MODULE M ---- EXTENDS {modules}\n{body.strip()}\n====\n")
+        Path("M.cfg").write_text(cfg if "SPEC" in cfg or not cfg else f"INIT Init NEXT Next {cfg}")
+        return quorate("check", "M.tla", *words)
+
+    return ran
+
+
+def write_log(*opens):
+    lines = ['{"event": "knock"}', *(f'{{"event": "swing", "open": {it}}}' for it in opens)]
+    Path("door.ndjson").write_text("\n".join(lines) + "\n\n")
+
+
+def subjects(ran):
+    return str(ran.json["not_checked"]) + str(ran.json["doubts"])
+
+
+@pytest.mark.parametrize("name", ACCEPTING)
+def test_a_log_is_accepted_or_its_false_conjunct_is_shown(quorate, check, name):
+    cfg = f"SPECIFICATION Spec CHECK_DEADLOCK FALSE {ACCEPTING[name]}"
+    write_log("true", "false", "true")
+    ran = check(DOOR, cfg, "--json", "-")
+    assert (ran.status, ran.json["distinct_states"]) == (0, 5)
+    assert ran.json["properties"] == {name: "holds"}
+    assert "nothing was claimed" not in ran.out
+    assert "door.ndjson" in subjects(ran)
+    write_log("true", "true", "true")
+    ran = check(DOOR, cfg)
+    assert ran.status == 1
+    assert ran.out.splitlines()[0].endswith("after 2 steps")
+    assert "false at M.tla:8 for Log[l].open = TRUE: open' = Log[l].open" in ran.out
+    assert quorate("replay", "quorate-traces").status == 0
+
+
+@pytest.mark.parametrize("words", ["--max-states 2", "--engine swarm --runs 2"])
+def test_a_postcondition_needs_a_complete_search(check, words):
+    write_log("true", "false", "true")
+    ran = check(DOOR, "POSTCONDITION ByDepth", "--no-deadlock", *words.split(), "--json", "-")
+    assert (ran.status, ran.json["properties"]["ByDepth"]) == (3, "inconclusive")
+
+
+def test_a_review_names_a_postcondition_and_does_not_rate_it(quorate, check):
+    assert check(RING + 'P == TLCGet("distinct") = 4', "POSTCONDITION P").status == 0
+    ran = quorate("review", "M.tla", "--time-limit", "1", "-v")
+    assert "P, which is about the search" in ran.out
+
+
+@pytest.mark.parametrize(("depth", "status"), [(4, 0), (3, 1)])
+def test_compiled_code_has_the_same_figures(check, monkeypatch, depth, status):
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    body = RING + f'P == TLCGet("stats").diameter = {depth} /\\ TLCGet("distinct") = 4'
+    ran = check(body + "\nUp == x' > x", "POSTCONDITION P _POSSIBLE Up", "--json", "-")
+    assert (ran.status, ran.json["engine"]) == (status, "explore")
+    assert ran.json["properties"]["Up"] == "reached"
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg"),
+    [
+        ('P == CSVWrite("%1$s", <<1>>, "out.csv")', ""),
+        ("P == x = 0", ""),
+        ('C == x = 1 => TLCSet("exit", TRUE)  P == TLCGet("distinct") = 2', "CONSTRAINT C"),
+        ('P == TLCGet("stats").duration > 0', ""),
+        ("ASSUME TLCSet(1, 0)  C == TLCSet(1, TLCGet(1) + 1)  P == TLCGet(1) = 5", "CONSTRAINT C"),
+    ],
+)
+def test_a_postcondition_without_a_sure_value_is_named(check, text, cfg):
+    ran = check(RING + text, f"POSTCONDITION P {cfg}")
+    assert ran.status == 3
+    assert "P at M.tla:5 was not checked" in ran.out
+
+
+@pytest.mark.parametrize(
+    "formula",
+    [
+        'JsonDeserialize("a.json").list = <<1, "two", TRUE, <<>>, [k |-> -3]>>',
+        r'\A n \in {"a"} : JsonDeserialize(n \o ".json").none \notin Nat',
+        'CSVRead(<<"a", "b">>, ";", "a.csv") = <<[a |-> "1", b |-> "x"], [a |-> "2", b |-> ""]>>',
+        'CSVRecords("a.csv") = 2 /\\ CSVRecords("none.csv") = 0',
+        r'atoi(IOEnv["SIZE"]) = 12 /\ "NO_SIZE" \notin DOMAIN IOEnv',
+        '([SIZE |-> "1"] @@ IOEnv).SIZE = "1" /\\ (IOEnv @@ [SIZE |-> "1"]).SIZE = "12"',
+        r'IF FALSE THEN JsonDeserialize("none.json") ELSE TRUE',
+    ],
+)
+def test_inputs_are_read(check, monkeypatch, formula):
+    monkeypatch.setenv("SIZE", "12")
+    Path("a.json").write_text('{"list": [1, "two", true, {}, {"k": -3}], "none": null}')
+    Path("a.csv").write_text("1;x\r\n2;\n")
+    assert check(f"{RING}I == x >= 0 /\\ {formula}", "INVARIANT I").status == 0
+
+
+def test_a_number_that_is_cut_is_named(check):
+    Path("a.json").write_text("[2.5, 4294967297]")
+    ran = check('ASSUME JsonDeserialize("a.json") = <<2, 1>>', "", "--json", "-")
+    assert ran.status == 0
+    assert "a.json (with numbers cut" in subjects(ran)
+
+
+@pytest.mark.parametrize(
+    ("formula", "message"),
+    [
+        ('ndJsonDeserialize("a.json") = <<>>', "line 2 is not JSON"),
+        ('JsonDeserialize("b.json") = 1', "no such file"),
+        ('CSVRead(<<"a", "b">>, ",", "a.json") = <<>>', "line 1 does not have one field"),
+        ("JsonDeserialize(ToString(x)) = 1", "only in constant expressions"),
+        ("IOEnv.NO_SIZE = 1", 'no variable "NO_SIZE"'),
+        ("TLCGet(1) > x", "a register can be read only"),
+        ('TLCGet("queue") > x', "TLCGet is not supported"),
+        ('TLCSet("pause", TRUE)', "TLCSet is not supported"),
+        ("RandomElement(Nat) = 1", "cannot draw from Nat"),
+    ],
+)
+def test_a_mistake_has_its_line(check, formula, message):
+    Path("a.json").write_text("1\n{\n")
+    ran = check(f"{RING}I == {formula}", "INVARIANT I")
+    assert ran.status == 2
+    assert message in " ".join((ran.out + ran.err).split())
+    assert "M.tla:5" in ran.out + ran.err
+
+
+@pytest.mark.parametrize(
+    "formula",
+    [
+        "JsonDeserialize(IOEnv.TOKEN) = 1",
+        r'JsonDeserialize(IOEnv.TOKEN \o ".json") = 1',
+        'IOEnv.TOKEN # ""',
+        "LET all == IOEnv IN all.NO_SIZE = 1",
+    ],
+)
+def test_no_value_of_the_environment_is_printed(check, monkeypatch, formula):
+    monkeypatch.setenv("TOKEN", "hush-hush")
+    monkeypatch.setenv("A", "hush-hush-too")
+    Path("hush-hush").write_text("1")
+    ran = check(f"{RING}I == {formula}", "INVARIANT I", "-v")
+    assert "$TOKEN" in ran.out + ran.err or "whole environment" in ran.out
+    assert "hush" not in ran.out + ran.err
+
+
+def test_the_caches_know_what_was_read(quorate, check, monkeypatch):
+    body = RING + 'I == x < JsonDeserialize("most.json") + atoi(IOEnv.MORE)'
+    Path("most.json").write_text("4")
+    monkeypatch.setenv("MORE", "0")
+    assert check(body, "INVARIANT I").status == 0
+    Path("manifest.toml").write_text(
+        '[model]\nname = "m"\ntitle = "M"\nspec = "M.tla"\n[[instances]]\nname = "one"\n'
+    )
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
+    digest = source_digest(find("M.tla"))
+    monkeypatch.setenv("UNREAD", "1")
+    assert source_digest(find("M.tla")) == digest is not None
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    assert quorate("ci").status == 0
+    monkeypatch.setenv("MORE", "-1")
+    assert quorate("ci").status == 1
+    monkeypatch.setenv("MORE", "0")
+    Path("most.json").write_text("3")
+    assert quorate("ci").status == 1
+
+
+def test_the_level_is_that_of_the_first_visit(quorate, check):
+    body = "VARIABLE x\nInit == x = 0\nNext == x' \\in {x, x + 1, x + 2}\n"
+    body += 'Spec == Init /\\ [][Next]_x\nShallow == TLCGet("level") < 4\nI == x < 6'
+    ran = check(body, "SPECIFICATION Spec CONSTRAINT Shallow", "--json", "-")
+    assert (ran.status, ran.json["distinct_states"]) == (0, 5)
+    assert "subscript" not in subjects(ran)
+    ran = check(body, "SPECIFICATION Spec CONSTRAINT Shallow INVARIANT I")
+    assert "violated: I after 3 steps" in ran.out
+    assert quorate("replay", "quorate-traces").status == 0
+
+
+def test_an_alias_is_shown_where_it_changes(check):
+    text = 'I == x < 3  A == [x |-> x, half |-> x \\div 2, at |-> TLCGet("level"), to |-> x\']'
+    lines = check(RING + text, "INVARIANT I ALIAS A", "-v").out.splitlines()
+    shown = [line.strip()[2:] for line in lines if line.strip().startswith("> ")]
+    assert shown[:5] == ["half = 0", "at = 1", "to = 1", "at = 2", "to = 2"]
+    assert shown[5:] == ["half = 1", "at = 3", "to = 3", "at = 4"]
+    assert "A has no value" in check(RING + "I == x < 3  A == 1 \\div x", "INVARIANT I ALIAS A").out
+
+
+def test_random_operators_follow_the_seed(quorate, check):
+    body = r"""
+VARIABLE x
+Init == x \in RandomSubset(3, [1..40 -> [a : BOOLEAN, b : SUBSET (1..9)]])
+Next == x' = [i \in 1..2 |-> RandomElement(1..1000)]
+I == Len(x) > 2
+Differ == Len(x) = 2 => x[1] # x[2]
+ASSUME RandomSubset(5, {1, 2}) = {1, 2} /\ RandomSetOfSubsets(3, 2, {1, 2}) = {{1, 2}}
+ASSUME RandomSubsetSet(3, "0", {1, 2}) = {{}}
+"""
+
+    def run(*words):
+        ran = check(body, "INVARIANT I", *words, "--json", "-")
+        assert quorate("replay", ran.json["violations"][0]["trace"]).status == 0
+        assert quorate(*shlex.split(ran.json["command"])[1:]).status == 1
+        return check(body, "INVARIANT I", *words).out.partition("Next")[2].partition("replay")[0]
+
+    assert run("--seed", "1") == run("--seed", "1") != run()
+    ran = check(body, "INVARIANT Differ CONSTRAINT I", "--seed", "5", "--json", "-")
+    assert (ran.status, ran.json["distinct_states"]) == (0, 3)
+    assert "seed 5" in subjects(ran)
+    assert check(RING, "CHECK_DEADLOCK TRUE", "--seed", "5").status == 2
+
+
+def test_possible_predicates_are_witnesses_and_a_periodic_one_is_named(check):
+    body = RING + "Top == x = 3  Wraps == x' < x  Never == x = 4  GoOn == TRUE"
+    ran = check(body, "_POSSIBLE Top Wraps _PERIODIC GoOn", "--json", "-")
+    assert (ran.status, ran.json["properties"]["Wraps"]) == (0, "reached")
+    assert "GoOn" in subjects(ran)
+    assert "violated: Never" in check(body, "_POSSIBLE Top Never").out
