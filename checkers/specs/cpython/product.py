@@ -13,7 +13,7 @@ from operator import or_
 from typing import Any, NamedTuple
 
 from quorate.language.ltl.automata import Automata, Automaton, Transition
-from quorate.language.ltl.formulas import Formula, Operator
+from quorate.language.ltl.formulas import TRUE, Formula, Operator
 from quorate.language.ltl.runs import Run
 from quorate.language.machine import MachineState, PropertyRule
 from quorate.language.values.labels import Label, Trap, Trapped
@@ -88,6 +88,8 @@ class _FormulaCheck:
             letters = self._letters(automata)
             for automaton in automata.refuting:
                 product = _Product(self._search, self._graph, automaton, letters)
+                if automaton.is_finite and not product.meets_goal():
+                    continue
                 parts = list(product.fair_parts())
                 if path := product.path_to_goal(parts):
                     return self._finite(formula, path)
@@ -96,10 +98,18 @@ class _FormulaCheck:
                 is_cut = is_cut or (product.is_cut and not automaton.is_finite)
         if is_cut:
             return LivenessVerdict(open=_CUT)
-        product = _Product(self._search, self._graph, automata.assumed, letters)
-        if not (product.is_cut or any(product.fair_parts())):
+        if self._search.has_assumed_run is None:
+            self._search.has_assumed_run = self._has_run(automata.assumed, letters)
+        if not self._search.has_assumed_run:
             return LivenessVerdict(open=f"{EMPTY_CLAIM}; weaken the fairness", fair_run=False)
         return LivenessVerdict(fair_run=True)
+
+    def _has_run(self, assumed: Automaton, letters: Sequence[Mapping[int, int]]) -> bool:
+        """True if some fair run satisfies the assumptions, or may do so beyond a constraint."""
+        if self._rule.assumed == TRUE and self._search.outside:
+            return True
+        product = _Product(self._search, self._graph, assumed, letters)
+        return product.is_cut or any(product.fair_parts())
 
     def _letters(self, automata: Automata) -> list[dict[int, int]]:
         """For each state, the letter of each step from it. The first one stutters."""
@@ -109,8 +119,10 @@ class _FormulaCheck:
         found = []
         for at, steps in enumerate(self._graph.steps):
             own = self._letter(bits[Operator.PREDICATE], at, None)
-            letters = {to: own | self._letter(bits[Operator.ACTION], at, to) for to in steps}
-            found.append({at: own, **letters})
+            letters = dict.fromkeys((at, *steps), own)
+            for to in steps if bits[Operator.ACTION] else ():
+                letters[to] |= self._letter(bits[Operator.ACTION], at, to)
+            found.append(letters)
             self._search.require_limits()
         return found
 
@@ -247,6 +259,10 @@ class _Product:
         met = self._met(steps)
         due = [here - met for here in {self._enabled(node) for node, _ in steps}]
         return due[0].intersection(*due) | {it for here in due for it in here if it[0].strong}
+
+    def meets_goal(self) -> bool:
+        """True if some finite run meets the goal, whatever follows."""
+        return any(self._automaton.has_met_goal(state) for _, state in self._pairs)
 
     def path_to_goal(self, parts: Sequence[_FairPart]) -> list[int]:
         """A short path that meets the goal whatever follows, and that a fair run may begin with."""

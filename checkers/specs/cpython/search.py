@@ -105,6 +105,8 @@ class CPythonStateSearch:
         self.states: list[MachineState] = []
         self.reduction = reduction
         self.step_fairness = StepFairness(machine, self.states)
+        self.has_assumed_run: bool | None = None
+        """The answer for all temporal formulas, once the first has asked if a fair run exists."""
         self.initial: list[int] = []
         self.unexpanded: list[MachineState] = []
         """The initial states outside the constraint."""

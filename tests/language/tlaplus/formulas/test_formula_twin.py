@@ -219,7 +219,7 @@ def test_verdicts_are_those_of_all_short_lassos(read, seed):
     instance = read("\n".join(lines), f"SPECIFICATION Spec PROPERTIES {' '.join(formulas)}")
     refused = {part.source: part.reason for part in instance.specification.unchecked}
     assert all("too large" in reason for reason in refused.values())
-    assert len(refused) <= 2
+    assert len(refused) <= FORMULAS_OF_A_GRAPH // 5
     runs = [run for x in starts for run in lassos(generator.edges, (x,))]
     fair = [run for run in runs if all(rule.holds(run) for rule in assumed)]
     for name, formula in formulas.items():
