@@ -124,3 +124,13 @@ def test_an_atom_without_a_value_is_an_error(read, tmp_path, formula):
 def test_a_temporal_conjunct_of_the_specification_is_assumed(search, conjunct, claim, verdict):
     text = rf"{LIFT}Strict == Lazy /\ {conjunct}  Claim == {claim}"
     assert search(text, "SPECIFICATION Strict PROPERTY Claim").verdict.value == verdict
+
+
+def test_a_loop_may_avoid_the_states_that_enable_a_strongly_fair_step(search):
+    text = r"""VARIABLE x
+    Walk == x < 3 /\ x' \in {x - 1, x + 1} \cap 0..2
+    Leave == x = 2 /\ x' = 3
+    Spec == x = 0 /\ [][Walk \/ Leave]_x /\ WF_x(Walk) /\ SF_x(Leave)
+    Claim == x = 0 => <>(x = 3)"""
+    (violation,) = search(text, CLAIM).violations
+    assert list(violation.trace.states) == [(0,), (1,), (0,)]
