@@ -61,7 +61,7 @@ _KINDS = (
     PropertyKind.STEP,
     PropertyKind.SOMETIMES,
     PropertyKind.SOMETIMES_STEP,
-    *(kind for kind in PropertyKind if kind.of_runs),
+    *(kind for kind in PropertyKind if kind.of_runs and kind is not PropertyKind.TEMPORAL),
 )
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 

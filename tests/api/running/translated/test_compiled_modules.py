@@ -43,9 +43,6 @@ Drains == <>[](queue = <<>>)
 Ends == <>(sent = Most)
 Late == sent = 1 /\ [][sent' >= sent]_sent
 Unchecked == Init -+-> Init
-Fair == WF_vars(Next)
-Emptied == []<>(queue = <<>>) /\ [](sent = Most => [](sent = Most))
-Stays == [](sent = 1 => [](sent = 1))
 Slow == Len(queue') < 3
 Pair == Len(queue) < 3
 Senders == [i \in DOMAIN queue |-> queue[i].from]
@@ -54,6 +51,9 @@ Rotation == LET a == CHOOSE n \in Node : TRUE
                 b == CHOOSE n \in Node \ {a} : TRUE
                 c == CHOOSE n \in Node \ {a, b} : TRUE
             IN {a :> b @@ b :> c @@ c :> a}
+Fair == WF_vars(Next)
+Emptied == []<>(queue = <<>>) /\ [](sent = Most => [](sent = Most))
+Stays == [](sent = 1 => [](sent = 1))
 ====
 """
 
