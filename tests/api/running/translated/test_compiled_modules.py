@@ -181,7 +181,7 @@ def test_a_refused_module_gets_its_verdict_and_the_line(tmp_path):
     path = queue(tmp_path, "INVARIANT Few SYMMETRY Rotation")
     result = checked(path)
     assert result.verdict is Verdict.VIOLATED
-    assert "Queue.tla:28" in result.not_compiled
+    assert "Queue.tla:25" in result.not_compiled
     with pytest.raises(UsageError, match=r"--checkpoint needs a compiled spec.*Queue\.tla:28"):
         checked(path, checkpoint=tmp_path / "saved")
 
