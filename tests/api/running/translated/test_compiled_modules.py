@@ -182,7 +182,7 @@ def test_a_refused_module_gets_its_verdict_and_the_line(tmp_path):
     result = checked(path)
     assert result.verdict is Verdict.VIOLATED
     assert "Queue.tla:25" in result.not_compiled
-    with pytest.raises(UsageError, match=r"--checkpoint needs a compiled spec.*Queue\.tla:28"):
+    with pytest.raises(UsageError, match=r"--checkpoint needs a compiled spec.*Queue\.tla:25"):
         checked(path, checkpoint=tmp_path / "saved")
 
 
