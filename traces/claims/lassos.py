@@ -23,6 +23,9 @@ from quorate.support.omissions import Omission, OmissionKind
 from ..formatting import call_text, step_text
 from ..trace import AT_THE_END, TEMPORAL, Trace
 
+_PROGRESS = "fairness and progress, which finite runs cannot show"
+_FORMULAS = "temporal formulas, which only `quorate check` judges"
+
 Obligations = dict[FairnessObligation, Label]
 """Conditions that one declaration of fairness stands for, each with a step that would meet it."""
 
@@ -105,10 +108,13 @@ def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe)
 
 
 def finite_runs_note(ir: SpecIR) -> list[Omission]:
-    """The limit, if there is one, of a command that looks at finite runs only."""
-    names = ", ".join(item.name for item in ir.properties if item.kind.of_runs)
-    subject = "fairness and progress, which finite runs cannot show"
-    return [OmissionKind.OUT_OF_SCOPE.of(subject, names)] if names else []
+    """The limits, if there are any, of a command that looks at finite runs only."""
+    names: dict[str, list[str]] = {}
+    for item in ir.properties:
+        if item.kind.of_runs:
+            subject = _FORMULAS if item.kind is PropertyKind.TEMPORAL else _PROGRESS
+            names.setdefault(subject, []).append(item.name)
+    return [OmissionKind.OUT_OF_SCOPE.of(subject, ", ".join(names[subject])) for subject in names]
 
 
 def obligations_of(fairness: Fairness, labels: Iterable[Label]) -> Obligations:
