@@ -86,17 +86,22 @@ class ModuleInspector:
             if name.text not in words or name.arity:
                 continue
             if argument is None:
-                yield name.text, self._shown(scope.values[scope.names.index(name)])
+                yield name.text, self._masked(scope.values[scope.names.index(name)])
             elif not self._parts.uses.of(argument).variables:  # Others are among the reads.
                 with contextlib.suppress(EvaluationError):
-                    yield name.text, self._shown(self._parts.value(argument, scope))
+                    yield name.text, self._masked(self._parts.value(argument, scope))
 
     def atom_text(self, atom: Atom) -> str:
         """An atom of a temporal formula, with the values of its bound names."""
         bound = zip(atom.names, atom.values, strict=True)
-        values = ", ".join(f"{name.text} = {self._shown(value)!r}" for name, value in bound)
+        values = ", ".join(f"{name.text} = {self._masked(value)!r}" for name, value in bound)
         text = f"`{text_of_term(atom.written)}`"
         return f"{text} for {values}" if values else text
+
+    def _masked(self, value: Value) -> Value:
+        """A value that is no part of a state, and that the spec has not asked to print."""
+        inputs = self._evaluator.inputs
+        return self._shown(inputs.masked(inputs.hidden(value)))
 
     def _shown(self, value: Value) -> Value:
         return for_reading(self._form.value(self._evaluator.inputs.hidden(value)))
@@ -205,7 +210,7 @@ class ModuleInspector:
             return
         for side in filter(reads_files, term.arguments):
             with contextlib.suppress(EvaluationError):
-                value = self._shown(self._parts.value(side, scope))
+                value = self._masked(self._parts.value(side, scope))
                 if len(repr(value)) <= _LONGEST_LOGGED:
                     yield quoted(side.span), value
 

@@ -18,7 +18,7 @@ from .failures import Failure, expected
 NULL = ModelValue("null")
 """The value of JSON's `null`."""
 
-_SHORTEST_HIDDEN = 4  # characters of a value of the environment that is a part of a file's name
+_SHORTEST_HIDDEN = 4  # characters of a value of the environment that is looked for in a text
 _MOST_DIGITS = 400
 _INTEGERS = 2**32
 _ENVIRONMENT = "the whole environment"
@@ -76,6 +76,16 @@ class Inputs:
             (key, "..." if (key, result) in known else self.hidden(result))
             for key, result in value.items()
         )
+
+    def masked(self, value: Value) -> Value:
+        """A value for an explanation. Its strings have names in place of the variables' values."""
+        if type(value) is str:
+            return self._with_names(value)
+        if type(value) is Function:
+            return Function((self.masked(key), self.masked(value[key])) for key in value)
+        if type(value) is tuple or type(value) is frozenset:
+            return type(value)(map(self.masked, value))
+        return value
 
     def environment(self) -> Value:
         """`IOEnv`."""
@@ -203,16 +213,19 @@ class Inputs:
 
     def _name_of(self, path: str) -> str:
         """A path, with the name of a variable of the environment in place of its value."""
+        name = self._names().get(path)
+        return f"the file that ${name} names" if name else self._with_names(path)
+
+    def _names(self) -> dict[str, str]:
+        """The variables that were read, by their values."""
         variables = {**(self._environment or {}), **self._variables}
-        names = {
-            value: name
-            for name, value in variables.items()
-            if value and (value == path or len(value) >= _SHORTEST_HIDDEN)
-        }
-        if path in names:
-            return f"the file that ${names[path]} names"
-        pattern = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
-        return re.sub(pattern, lambda found: f"${names[found[0]]}", path) if names else path
+        return {value: name for name, value in variables.items() if value}
+
+    def _with_names(self, text: str) -> str:
+        names = self._names()
+        values = [value for value in names if len(value) >= _SHORTEST_HIDDEN and value in text]
+        pattern = "|".join(map(re.escape, sorted(values, key=len, reverse=True)))
+        return re.sub(pattern, lambda found: f"${names[found[0]]}", text) if values else text
 
 
 def _string(value: Value) -> str:
