@@ -116,10 +116,12 @@ class SearchRule(NamedTuple):
 
     It is asked at the end, without a state. With `when`, it is asked after the expansion of each
     state, and must be true in all that follow a state which satisfies `when`.
+    It has a meaning only if the search judges the claims that it `needs`.
     """
 
     holds: Callable[[SearchFigures, MachineState | None], bool]
     when: Predicate | None = None
+    needs: tuple[str, ...] = ()
 
 
 class UncheckedClaim(NamedTuple):

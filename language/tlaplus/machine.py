@@ -120,7 +120,7 @@ class ModuleMachine:
                 raise Trapped(trap_of(EvaluationError(_PAST_EXIT, formula.predicate.span)))
             return is_true
 
-        return SearchRule(holds, self._optional(formula.when))
+        return SearchRule(holds, self._optional(formula.when), formula.needs)
 
     def _action(self, action: Action) -> _Action:
         label = lru_cache(_REMEMBERED_LABELS)(partial(self._form.label, action))

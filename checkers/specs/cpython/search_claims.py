@@ -63,8 +63,12 @@ class SearchClaims:
         """Yield the verdicts, if the search that gave a result was complete."""
         if not self._is_complete or result.cut_short or self._search.failures:
             return
+        judged = {claim.name for claim in self._search.claims}
         for claim in self._claims:
-            if claim in self._false_in:
+            assert claim.of_search is not None
+            if left := next((name for name in claim.of_search.needs if name not in judged), None):
+                yield SearchVerdict(claim, undecided=f"{left} sets a register; ask for that too")
+            elif claim in self._false_in:
                 number = self._false_in[claim]
                 steps = counted(len(self._search.run_along(PathToState(number))[1]), "step")
                 message = f"{claim.name} is false at the expansion of a state after {steps}"

@@ -149,10 +149,14 @@ class Fairness:
 
 @dataclass(frozen=True)
 class SearchFormula:
-    """A `POSTCONDITION` or, with `when`, a property `[](when => []predicate)` about the search."""
+    """A `POSTCONDITION` or, with `when`, a property `[](when => []predicate)` about the search.
+
+    It `needs` the claims that set registers.
+    """
 
     predicate: Term
     when: Term | None = None
+    needs: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

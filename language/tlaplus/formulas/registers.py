@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import TypeGuard
 
 from ...base.diagnostics import Code, DiagnosticSink
+from ..core.structure import parts_of
 from ..core.terms import (
     Binder,
     Binding,
@@ -21,7 +23,7 @@ from ..core.uses import Level, UseTable
 from ..core.values import TRUE
 from .primitives import figure_of, primitives_in
 
-_ACCUMULATING = frozenset({"+", "*", "Append", r"\o"})
+_ACCUMULATING = frozenset({"+", "-", "*", r"\div", "Append", r"\o", "Tail"})
 _MISPLACED = "a register can be read only by a POSTCONDITION, or by a conjunct that is always true"
 _ADVICE = "an example is `IF x > TLCGet(0) THEN TLCSet(0, x) ELSE TRUE`"
 
@@ -33,12 +35,24 @@ def reads_registers(term: Term) -> bool:
 
 def counts_evaluations(roots: Iterable[Term]) -> bool:
     """True if a register may be added to, so that it depends on how often a formula is used."""
-    values = (use.arguments[1] for use, _ in primitives_in(roots) if use.name == "TLCSet")
-    return any(
-        use.name in _ACCUMULATING
-        for value in filter(reads_registers, values)
-        for use, _ in primitives_in([value])
-    )
+    updates = filter(_feeds_back, parts_of(tuple(roots)))
+    return any(use.name in _ACCUMULATING for use, _ in primitives_in(updates))
+
+
+def sets_registers(term: Term) -> bool:
+    """True if a term can reach a `TLCSet` of a register."""
+    return any(use.name == "TLCSet" and figure_of(use) is None for use, _ in primitives_in([term]))
+
+
+def _feeds_back(part: object) -> TypeGuard[Term]:
+    """True for a term that hands the value of a register to a `TLCSet` within it."""
+    match part:
+        case Builtin("TLCSet", given) | Call(_, given):
+            return any(map(reads_registers, given)) and sets_registers(part)
+        case Binding(_, bounds, body):
+            domains = filter(None, (bound.domain for bound in bounds))
+            return any(map(reads_registers, domains)) and sets_registers(body)
+    return False
 
 
 def refuse_deciding_reads(roots: Iterable[Term], sink: DiagnosticSink) -> None:

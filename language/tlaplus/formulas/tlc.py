@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import replace
 
 from ...base.kinds import PropertyKind
@@ -21,10 +21,11 @@ from ..library.index import RANDOM
 from .inputs import read_inputs
 from .naming import unique
 from .primitives import FIGURES, figure_of, primitives_in, refusal_of
-from .registers import counts_evaluations, reads_registers
+from .registers import counts_evaluations, reads_registers, sets_registers
 from .rewriting import AND, applied, call_of
 
 _NEEDS_SEARCH = "only a complete search without a violation, state by state, evaluates it"
+_THROUGHOUT = PropertyKind.ALWAYS, PropertyKind.STEP
 _COUNTS = "a register counts evaluations, and TLC makes another number of them"
 
 
@@ -41,11 +42,12 @@ def with_tlc_statements(
         others = filter(None, (module.alias, *module.postconditions))
         read_inputs((*module.assumptions, *module.formulas), map(call_of, others), evaluator)
     evaluator.registers.keep_as_initial()
-    unchecked = [_postcondition(source, module) for source in module.postconditions]
+    claims = (*found.claims, *_witnesses(found))
+    unchecked = [_postcondition(source, module, claims) for source in module.postconditions]
     unchecked += filter(None, of_queue.values())
     found = replace(
         found,
-        claims=(*found.claims, *_witnesses(found)),
+        claims=claims,
         unchecked=(*unchecked, *found.unchecked),
         inputs=evaluator.inputs.read(),
     )
@@ -74,16 +76,25 @@ def draws_in(module: ConfiguredModule) -> list[Builtin]:
     return [use for use, _ in primitives_in(roots) if use.name in RANDOM]
 
 
-def _postcondition(source: Definition, module: ConfiguredModule) -> UncheckedFormula:
+def _postcondition(
+    source: Definition, module: ConfiguredModule, claims: Iterable[Claim]
+) -> UncheckedFormula:
     term = call_of(source)
+    setters = list(filter(_is_setter, claims)) if reads_registers(term) else []
     reason = objection_to(term, module, FIGURES)
     uses = UseTable().of(term)
     if uses.variables or uses.level > Level.STATE:
         reason = "a POSTCONDITION cannot depend on a variable"
     elif reads_registers(term) and counts_evaluations(module.formulas):
         reason = _COUNTS
-    formula = None if reason else SearchFormula(term)
+    elif late := next((claim for claim in setters if claim.kind not in _THROUGHOUT), None):
+        reason = f"{late.name} sets a register, but is not evaluated throughout the search"
+    formula = None if reason else SearchFormula(term, needs=tuple(it.name for it in setters))
     return UncheckedFormula(source.name, reason or _NEEDS_SEARCH, source.span, formula)
+
+
+def _is_setter(claim: Claim) -> bool:
+    return any(map(sets_registers, filter(None, (claim.predicate, claim.when, claim.initially))))
 
 
 def _of_queue(source: Definition, module: ConfiguredModule) -> UncheckedFormula | None:

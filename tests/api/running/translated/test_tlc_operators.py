@@ -251,3 +251,62 @@ def test_possible_predicates_are_witnesses_and_a_periodic_one_is_named(check):
     assert (ran.status, ran.json["properties"]["Wraps"]) == (0, "reached")
     assert "GoOn" in subjects(ran)
     assert "violated: Never" in check(body, "_POSSIBLE Top Never").out
+
+
+TRACKED = "ASSUME TLCSet(1, 0)  T == IF x > TLCGet(1) THEN TLCSet(1, x) ELSE TRUE  "
+TRACKED += "P == TLCGet(1) < 3"
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg", "words", "status"),
+    [
+        ("", "INVARIANT T", "", 1),
+        ("", "INVARIANT T", "--property P --property T", 1),
+        ("", "INVARIANT T", "--property P", 3),
+        ("S == [][T]_x", "PROPERTY S", "--property P", 3),
+        ("S == []<>T", "PROPERTY S", "", 3),
+        ("S == [](T => []T)", "PROPERTY S", "", 3),
+    ],
+)
+def test_a_postcondition_needs_the_claims_that_set_registers(check, text, cfg, words, status):
+    ran = check(f"{RING}{TRACKED}  {text}", f"POSTCONDITION P {cfg}", *words.split())
+    assert ran.status == status
+    assert ("sets a register" in " ".join(ran.out.split())) is (status == 3)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "C == TLCSet(1, TLCGet(1) - 1)",
+        "Put(v) == TLCSet(1, v)  C == Put(TLCGet(1) + 1)",
+        "Bump(v) == TLCSet(1, v + 1)  C == Bump(TLCGet(1))",
+        r"C == \A v \in {TLCGet(1)} : TLCSet(1, v + 1)",
+    ],
+)
+def test_a_register_that_counts_decides_nothing(check, text):
+    body = f"{RING}ASSUME TLCSet(1, 0)  {text}  P == TLCGet(1) \\in -4..4"
+    assert check(body, "POSTCONDITION P CONSTRAINT C").status == 3
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg"),
+    [
+        ('Ok(s) == x < 2 \\/ s = "a"  I == Ok(IOEnv.TOKEN)', "INVARIANT I"),
+        (r'I == \A s \in {[k |-> <<"to " \o IOEnv.TOKEN>>]} : x < 2 \/ s.k = <<>>', "INVARIANT I"),
+        (r'I == \E s \in {IOEnv.TOKEN} : [](x = 1 => [](x = 1 \/ s = "a"))', "PROPERTY I"),
+    ],
+)
+def test_an_explanation_has_no_value_of_the_environment(check, monkeypatch, text, cfg):
+    monkeypatch.setenv("TOKEN", "hush-hush")
+    ran = check(RING + text, cfg, "-v")
+    assert ran.status == 1
+    assert '$TOKEN"' in ran.out
+    assert "hush" not in ran.out + "".join(map(Path.read_text, Path("quorate-traces").iterdir()))
+
+
+def test_a_log_is_not_said_to_be_unable_to_refute_a_formula(quorate, check):
+    assert check(RING + "P == [](x = 1 => [](x = 1))", "PROPERTY P").status == 1
+    Path("log.ndjson").write_text('{"event": "Next"}\n' * 2)
+    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla").out.split())
+    assert "which only `quorate check` judges: P" in told
+    assert "cannot show" not in told
