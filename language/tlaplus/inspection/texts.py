@@ -14,6 +14,7 @@ from ...base.kinds import SourceSpan
 from ..core.terms import Builtin, Term
 from ..modules.finding import text_of
 
+_NAME_BEFORE_ACTION = re.compile(r"[\w!]+(?=\s*\()")
 _COMMENT_LINE = re.compile(r"\s*(\\\*.*|\(\*.*\*\))\s*")
 _LONGEST = 120  # characters of a quoted formula
 _STRING_OR_COMMENT = re.compile(r'("(?:[^"\\\n]|\\.)*")|\\\*[^\n]*|\(\*.*?\*\)', re.DOTALL)
@@ -47,7 +48,9 @@ def text_of_term(term: Term) -> str:
     """A quoted term, of which the outer operators may not be the author's."""
     match term:
         case Builtin("<<>>_", (action, subscript)):
-            return f"<<{text_of_term(action)}>>_{quoted(subscript.span)}"
+            # The span of the name in `WF_vars(A)` takes in the action.
+            bare = _NAME_BEFORE_ACTION.match(written := quoted(subscript.span))
+            return f"<<{text_of_term(action)}>>_{bare[0] if bare else written}"
         case Builtin(name, parts) if any(part.span == term.span for part in parts):
             texts = [f"({text_of_term(part)})" for part in parts]
             if name == "ENABLED":
