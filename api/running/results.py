@@ -30,6 +30,7 @@ from quorate.reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from quorate.support.omissions import Omission, OmissionKind, as_limits
 from quorate.support.version import VERSION
 from quorate.traces.claims.explanation import explain_violation
+from quorate.traces.claims.lassos import with_unassumed
 from quorate.traces.trace import OF_RUNS, Setting, Trace
 
 from ..catalog.locations import located
@@ -109,7 +110,7 @@ def finished(
         if violation.trace is None:
             return violation
         own = violation.trace.meta.parameters
-        trace = sign(violation.trace, model, settings, own, command)
+        trace = sign(with_unassumed(violation.trace, instance.ir), model, settings, own, command)
         if own != parameters:  # the prover may find a counterexample in another size
             meta = dataclasses.replace(trace.meta, instance="")
             trace = dataclasses.replace(trace, meta=meta)
@@ -123,6 +124,7 @@ def finished(
             *_inference(model, settings, instance, result, engine),
             *result.would_help,
             *_deadlock_switches(model, settings, result),
+            *_other_draws(result),
             *_random_runs(model, settings, instance, result, engine),
         ),
         fair_runs={**result.fair_runs, **{lasso.property: True for lasso in _lassos(result)}},
@@ -184,6 +186,14 @@ def _deadlock_switches(model: Model, settings: CheckSettings, result: CheckResul
     if model.classes or is_asked or not is_found:
         return []
     return ["if the spec may stop there, --no-deadlock, or CHECK_DEADLOCK FALSE in the .cfg"]
+
+
+def _other_draws(result: CheckResult) -> list[str]:
+    """The way to other draws, since one draw may miss a witness or force a loop."""
+    is_drawn = any(omission.kind is OmissionKind.ONE_DRAW for omission in result.omissions)
+    if not (is_drawn and result.violations):
+        return []
+    return ["another --seed, as the verdict is about one draw of the random operators"]
 
 
 def _random_runs(

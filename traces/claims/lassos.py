@@ -7,12 +7,14 @@ step counts for every action that connects its two states, whatever its label.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from itertools import islice
 
 from quorate.language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
 from quorate.language.ltl.runs import Run
+from quorate.language.outline import SpecOutline
 from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from quorate.language.semantics import FairnessSemantics, Semantics, TemporalSemantics
 from quorate.language.values.core import Value
@@ -21,7 +23,7 @@ from quorate.language.values.universe import Universe
 from quorate.support.omissions import Omission, OmissionKind
 
 from ..formatting import call_text, step_text
-from ..trace import AT_THE_END, TEMPORAL, Trace
+from ..trace import AT_THE_END, OF_RUNS, TEMPORAL, Trace
 
 _PROGRESS = "fairness and progress, which finite runs cannot show"
 _FORMULAS = "temporal formulas, which only `quorate check` judges"
@@ -105,6 +107,21 @@ def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe)
             if found.answer:
                 return replace(trace, meta=replace(meta, note=f"{meta.note}\n{found.note}".strip()))
     return None
+
+
+def with_unassumed(trace: Trace, ir: SpecIR) -> Trace:
+    """A counterexample to safety, with a note on each formula of the spec that it has ignored."""
+    semantics = ir.semantics if isinstance(ir, SpecOutline) else None
+    if trace.meta.property_kind in OF_RUNS or not isinstance(semantics, TemporalSemantics):
+        return trace
+    run = Run(trace.states, None, semantics.atom_holds)
+    notes = [trace.meta.note]
+    for name, formula in semantics.assumed_formulas().items():
+        effect = "may exclude"
+        with suppress(Trapped):
+            effect = "excludes" if run.refutes(formula) else effect
+        notes.append(f"{name} of the specification was not assumed, and {effect} this run")
+    return replace(trace, meta=replace(trace.meta, note="\n".join(filter(None, notes))))
 
 
 def finite_runs_note(ir: SpecIR) -> list[Omission]:
