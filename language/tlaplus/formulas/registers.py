@@ -50,7 +50,7 @@ def _feeds_back(part: object) -> TypeGuard[Term]:
         case Builtin("TLCSet", given) | Call(_, given):
             return any(map(reads_registers, given)) and sets_registers(part)
         case Binding(_, bounds, body):
-            domains = filter(None, (bound.domain for bound in bounds))
+            domains = [bound.domain for bound in bounds if bound.domain]
             return any(map(reads_registers, domains)) and sets_registers(body)
     return False
 

@@ -94,7 +94,8 @@ def _postcondition(
 
 
 def _is_setter(claim: Claim) -> bool:
-    return any(map(sets_registers, filter(None, (claim.predicate, claim.when, claim.initially))))
+    terms = claim.predicate, claim.when, claim.initially
+    return any(sets_registers(term) for term in terms if term)
 
 
 def _of_queue(source: Definition, module: ConfiguredModule) -> UncheckedFormula | None:
