@@ -69,7 +69,11 @@ class Inputs:
 
     def hidden(self, value: Value) -> Value:
         """A value for a message. A record with the environment keeps only its names."""
-        if self._environment is None or type(value) is not Function:
+        if self._environment is None:
+            return value
+        if type(value) is tuple or type(value) is frozenset:
+            return type(value)(map(self.hidden, value))
+        if type(value) is not Function:
             return value
         known = self._environment.items()
         return Function(

@@ -169,6 +169,7 @@ def test_a_mistake_has_its_line(check, formula, message):
         r'JsonDeserialize(IOEnv.TOKEN \o ".json") = 1',
         'IOEnv.TOKEN # ""',
         "LET all == IOEnv IN all.NO_SIZE = 1",
+        "<<{IOEnv}>>[x + 2] = 1",
     ],
 )
 def test_no_value_of_the_environment_is_printed(check, monkeypatch, formula):
