@@ -36,7 +36,7 @@ from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.guards import is_switched_off
 from .formulas.primitives import primitives_in
-from .formulas.tlc import draws_in
+from .formulas.tlc import depends_on_order, draws_in
 from .inspection.aliases import is_usable
 from .public import ModuleState, PublicForm, trap_of
 from .symmetry import Orbits
@@ -267,6 +267,8 @@ class ModuleMachine:
             found.append(OmissionKind.UNUSED_EXIT.of())
         if inputs := self._specification.inputs:
             found.append(OmissionKind.READ_INPUT.of(", ".join(map(str, inputs))))
+        ordered = filter(depends_on_order, module.postconditions)
+        found += OmissionKind.SEARCH_ORDER.each(source.name for source in ordered)
         if draws := draws_in(module):
             found.append(OmissionKind.ONE_DRAW.of(str(module.seed), place=_line_of(draws[0].span)))
         return [*found, *map(_doubt, module.warnings)]

@@ -56,6 +56,7 @@ class OmissionKind(BaseKind):
     UNUSED_PERIODIC = _LIMIT, "_PERIODIC {}, which is not evaluated", "use --time-limit"
     UNUSED_EXIT = _LIMIT, 'TLCSet("exit"), as the search goes on', "use --time-limit"
     READ_INPUT = _LIMIT, "other inputs than {}", "check again with other files or variables"
+    SEARCH_ORDER = _LIMIT, "{} under another order of the search, such as TLC's", "ask TLC"
     ONE_DRAW = _LIMIT, "other random draws than the one of seed {}", "choose another with --seed"
     FIRST_LEVEL = _LIMIT, "a state at other levels than its first", "use --no-view"
     UNCHECKED_FORMULA = _DOUBT, "formulas not checked: {}", "use a supported form, or ask TLC"

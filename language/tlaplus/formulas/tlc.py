@@ -76,6 +76,13 @@ def draws_in(module: ConfiguredModule) -> list[Builtin]:
     return [use for use, _ in primitives_in(roots) if use.name in RANDOM]
 
 
+def depends_on_order(postcondition: Definition) -> bool:
+    """True if it reads a register, or figures that have the number of generated states."""
+    term = call_of(postcondition)
+    figures = (figure_of(use) for use, _ in primitives_in([term]))
+    return reads_registers(term) or not {"generated", "stats"}.isdisjoint(figures)
+
+
 def _postcondition(
     source: Definition, module: ConfiguredModule, claims: Iterable[Claim]
 ) -> UncheckedFormula:

@@ -290,6 +290,22 @@ def test_a_register_that_counts_decides_nothing(check, text):
 
 
 @pytest.mark.parametrize(
+    ("figure", "is_named"),
+    [
+        ("TLCGet(1)", True),
+        ('TLCGet("generated")', True),
+        ('TLCGet("stats").generated', True),
+        ('TLCGet("distinct")', False),
+    ],
+)
+def test_a_postcondition_that_depends_on_the_order_is_named(check, figure, is_named):
+    body = f"{RING}ASSUME TLCSet(1, 0)  C == TLCSet(1, x)  P == {figure} >= 0"
+    ran = check(body, "POSTCONDITION P CONSTRAINT C", "-v")
+    assert ran.status == 0
+    assert ("P under another order" in " ".join(ran.out.split())) is is_named
+
+
+@pytest.mark.parametrize(
     ("text", "cfg"),
     [
         ('Ok(s) == x < 2 \\/ s = "a"  I == Ok(IOEnv.TOKEN)', "INVARIANT I"),
