@@ -98,6 +98,7 @@ class ClaimCoverage:
             unreached=tuple(name for name in self.unreached if name not in reached),
             ambiguous=tuple(dict.fromkeys((*self.ambiguous, *other.ambiguous))),
             compacted_unseen=self.compacted_unseen | other.compacted_unseen,
+            has_waited_for_work=self.has_waited_for_work or other.has_waited_for_work,
         )
 
 

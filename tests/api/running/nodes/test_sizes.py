@@ -26,3 +26,8 @@ def test_a_claim_that_another_cluster_could_not_judge_is_named():
     assert usual.with_cluster(other) == ClaimCoverage(
         judged=("a",), lacking={"b": ("log",)}, undefined={"c": "why"}, reached=("w", "v")
     )
+
+
+def test_a_wait_for_work_in_another_cluster_is_named():
+    other = ClaimCoverage(has_waited_for_work=True)
+    assert ClaimCoverage().with_cluster(other).has_waited_for_work
