@@ -113,23 +113,28 @@ def test_a_run_of_the_correct_design_is_no_mistake(quorate):
     assert "a limit of the protocol" in replayed(quorate)
 
 
-@pytest.mark.parametrize("is_claimed", [False, *when_deep(True)])
-@pytest.mark.parametrize("releases", [True, False])
-def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
+def replayed_without_progress(quorate, *, releases, is_claimed=False):
     change("Fence.tla", "Release ==", "Release == ~Careless /\\")
     change("Fence.tla", r"Nil \/ Careless", "Nil")
     for name in ("manifest.toml", "Careless.cfg", *(["Fence.cfg"] if is_claimed else [])):
         change(name, "NoTheft", "Freed")
     if not releases:
         change("fence_code.py", "(self):\n        self.holder = None", "(self):\n        pass")
-    out = replayed(quorate)
+    return replayed(quorate)
+
+
+@pytest.mark.parametrize("is_claimed", [False, *when_deep(True)])
+@pytest.mark.parametrize("releases", [True, False])
+def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
+    out = replayed_without_progress(quorate, releases=releases, is_claimed=is_claimed)
     assert ("does not have this mistake" if releases else "has this mistake") in out, out
 
 
 @pytest.mark.parametrize("releases", [True, False])
 def test_a_counterexample_to_a_nested_formula_is_replayed(quorate, releases):
     change("Fence.tla", "[]<>(holder = Nil)", "[]<>(holder = Nil) \\/ <>[](holder = 0)")
-    test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed=False)
+    out = replayed_without_progress(quorate, releases=releases)
+    assert ("does not have this mistake" if releases else "has this mistake") in out, out
 
 
 @pytest.mark.parametrize("steals", [True, False])
