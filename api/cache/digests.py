@@ -52,7 +52,10 @@ _ENGINE = (
     "quorate.support",
     "quorate.traces",
 )
-"""Modules that count by the engine version. Their loaded state varies between processes."""
+"""Modules whose loaded state varies between processes, and which are left out of a digest.
+
+The engine version covers the packages. `moved` only leads to other modules.
+"""
 _ASKING_FOR_SERVERS = (b"postgres_url", b"redis_url")
 """A module that calls these depends on a schema and a server, even if it keeps no value of them."""
 _PLAIN = (bool, int, float, complex, str, bytes, type(None), type(Ellipsis))
