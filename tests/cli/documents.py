@@ -7,6 +7,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 EXAMPLE = (ROOT / "docs/language.md", ROOT / "docs/attach-your-code.md")
+OUTPUTS = ROOT / "tests/docs/transcripts/outputs.txt"
+"""The results of the manual's examples that the manual does not show."""
 
 
 def block(mark: str, words: str = ".*?", document: Path | None = None) -> tuple[str, str]:

@@ -13,7 +13,7 @@ from ruamel.yaml import YAML
 
 from quorate.cli import testing  # noqa: F401 - else the inner run imports it, and forgets it
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.documents import ROOT, block
+from quorate.tests.cli.documents import OUTPUTS, ROOT, block
 from quorate.tests.cli.specs import write
 from quorate.tests.docs.test_pages import same
 
@@ -110,7 +110,7 @@ def test_the_workflow_for_gitlab(project: Quorate) -> None:
 def test_the_tests_in_the_document(pytester: pytest.Pytester) -> None:
     put_project(pytester.path)
     write(pytester.path, *block("file", "test_specs.py", PYTEST))
-    name, output = block("output", document=PYTEST)
+    name, output = block("output", document=OUTPUTS)
     patience = "def test_patience(check_spec):\n    check_spec('specs/lease.py:Lease', "
     write(pytester.path, name, f"{patience}parameters={{'clients': 3}}, flaws=['impatient'])\n")
     result = pytester.runpytest_inprocess("--import-mode=importlib")
@@ -122,7 +122,7 @@ def test_the_difference_in_the_document(pytester: pytest.Pytester) -> None:
     put_project(pytester.path)
     server = pytester.path / "specs/lock_server.py"
     server.write_text(server.read_text().replace("if self.owner == client:", "if False:"))
-    name, output = block("output", "test_code.py", PYTEST)
+    name, output = block("output", "test_code.py", OUTPUTS)
     tests = block("file", "test_specs.py", PYTEST)[1]
     write(pytester.path, name, tests[tests.index("def test_the_code_does") :])
     result = pytester.runpytest_inprocess("--import-mode=importlib")

@@ -11,7 +11,7 @@ from hypothesis import settings
 
 from quorate.api.catalog.loading import load_module
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.documents import EXAMPLE
+from quorate.tests.cli.documents import EXAMPLE, OUTPUTS, block
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import by_depth
 
@@ -32,8 +32,7 @@ def test_the_tests_pass_but_for_the_flaw(quorate: Quorate) -> None:
     result = unittest.TestResult()
     module.TestImpatience("runTest").run(result)
     ((_, told),) = result.failures
-    expected = re.search(r"<!-- output: test_lease.py -->\n```\n(.*?)```", page, re.DOTALL)
-    assert expected is not None
+    _, expected = block("output", "test_lease.py", OUTPUTS)
     # Which clients it is depends on Hypothesis's seed.
-    assert re.sub(r"client\d", "client", expected[1]) in re.sub(r"client\d", "client", told)
+    assert re.sub(r"client\d", "client", expected) in re.sub(r"client\d", "client", told)
     assert quorate("replay", "quorate-traces/Lease-exclusive.itf.json").status == 0

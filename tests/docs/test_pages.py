@@ -146,7 +146,6 @@ PAGES = {  # each with the pages whose files it continues
     "from-tla.md": (),
     "tlc.md": (),
     "tla-code.md": ("from-tla.md",),
-    "tla-in-python.md": (),
     "language.md": (),
     "guards.md": (),
     "interleaving.md": (),
@@ -154,10 +153,8 @@ PAGES = {  # each with the pages whose files it continues
     "counterexamples.md": ("tutorial.md",),
     "sockets-and-timers.md": (),
     "reference/api.md": ("language.md",),
-    "reference/semantics.md": (),
     "processes.md": (),
     "progress.md": (),
-    "reference/language.md": (),
     "proofs.md": ("language.md",),
     "engines.md": ("language.md",),
     "implementations.md": (),
@@ -165,6 +162,9 @@ PAGES = {  # each with the pages whose files it continues
     "histories.md": (),
     "measure.md": (),
     "review.md": (),
+    # Further examples in the same form, which the manual does not show.
+    "../tests/docs/transcripts/classes.txt": ("language.md", "tutorial.md", "processes.md"),
+    "../tests/docs/transcripts/modules.txt": ("from-tla.md", "tla-code.md"),
 }
 
 

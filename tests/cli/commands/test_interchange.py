@@ -10,25 +10,25 @@ from pathlib import Path
 import pytest
 
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.documents import block
+from quorate.tests.cli.documents import OUTPUTS, block
 from quorate.tests.cli.specs import write
 
-PAGE = (Path(__file__).parents[3] / "docs" / "tla-in-python.md").read_text(encoding="utf-8")
+TRANSCRIPT = OUTPUTS.read_text(encoding="utf-8")
 LEASE = ("lease.py:Lease", "--set", "clients=3", "--flaw", "impatient")
 
 
 @pytest.fixture(autouse=True)
 def files(quorate: Quorate) -> None:
-    """The manual's spec and the page's trace, in the folder that the test is in."""
+    """The manual's spec and a trace of Quint, in the folder that the test is in."""
     write(Path(), *block("spec"))
-    (found,) = re.findall(r"<!-- file: (\S+) -->\n```json\n(.*?)```", PAGE, re.DOTALL)
+    (found,) = re.findall(r"<!-- file: (\S+) -->\n```json\n(.*?)```", TRANSCRIPT, re.DOTALL)
     write(Path(), *found)
 
 
 def test_a_model_is_written_as_the_page_says(quorate: Quorate) -> None:
     ran = quorate("export", *LEASE, "--to", "tla")
     assert (ran.status, ran.out, ran.err) == (0, "Lease.tla\nLease.cfg\n", "")
-    (name, part), *_ = re.findall(r"<!-- part of (\S+) -->\n```\n(.*?)```", PAGE, re.DOTALL)
+    (name, part), *_ = re.findall(r"<!-- part of (\S+) -->\n```\n(.*?)```", TRANSCRIPT, re.DOTALL)
     assert part in Path(name).read_text()
     assert "exclusive" in Path("Lease.cfg").read_text()
 
@@ -70,7 +70,7 @@ def test_an_inconclusive_claim_is_no_incomplete_search(quorate, monkeypatch, sta
 
 def test_traces_are_read_as_the_page_says(quorate: Quorate) -> None:
     pattern = r"<!-- output of import: (.*?) -->\n```\n(.*?)```"
-    (words, output), (without, refusal) = re.findall(pattern, PAGE, re.DOTALL)
+    (words, output), (without, refusal) = re.findall(pattern, TRANSCRIPT, re.DOTALL)
     ran = quorate("import", *words.split())
     assert (ran.status, ran.out) == (0, output)
     replayed = quorate("replay", "quorate-traces/found.itf.json")
