@@ -1,4 +1,4 @@
-"""The examples of docs/implementations.md and docs/reference/adapters.md, run as a user would."""
+"""The example of docs/implementations.md and a server in a process, run as a user would."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.documents import block
 from quorate.tests.cli.specs import write
+from quorate.tests.docs.long_examples import project_files
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "implementations.md").read_text() + (DOCS / "reference/adapters.md").read_text()
+PAGE = (DOCS / "implementations.md").read_text()
 MIRROR = ("mirror.py:Mirror", "--set", "servers=2")
 TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:Adapter")
 
@@ -24,8 +24,8 @@ TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:
 def files(quorate: Quorate) -> None:
     """The files of the page, in the folder that the test is in."""
     found = re.findall(r"<!-- file: (\S+) -->\n```python\n(.*?)```", PAGE, re.DOTALL)
-    assert len(found) == 7
-    for name, text in found:
+    assert len(found) == 4
+    for name, text in (*found, *project_files("turns")):
         write(Path(), name, text)
 
 
@@ -75,7 +75,7 @@ def test_a_server_that_is_never_quiet_is_inconclusive(
 
 
 def test_the_example_is_simulated(quorate: Quorate) -> None:
-    name, content = block("file", "soak.py", DOCS / "reference/cores.md")
+    [(name, content)] = project_files("soak")
     write(Path(), name, content)
     shown = re.search(r"<!-- commands -->\n```\n(.*?)```", PAGE, re.DOTALL)
     assert shown is not None

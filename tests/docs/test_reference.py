@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import pkgutil
 import re
 from pathlib import Path
 
@@ -69,11 +68,3 @@ def test_every_kind_of_doubt_is_there_by_its_name_in_json() -> None:
     doubts = omission_keys(kind.of() for kind in OmissionKind)["doubts"]
     listed = re.findall(r"^\| `(\w+)` \| .+\. \| .+\. \|$", text_of("doubts.md"), re.MULTILINE)
     assert listed == [doubt["kind"] for doubt in doubts]
-
-
-def test_the_codecs_of_the_cores_exist() -> None:
-    table = text_of("cores.md").partition("## The contract")[0]
-    names = re.findall(r"`((?!quorate)\w+\.[\w.]+)`", table)
-    assert "gfs.CODEC" in names
-    for name in names:
-        assert pkgutil.resolve_name(f"quorate.implementations.{name}")

@@ -1,4 +1,12 @@
-"""The file of a failure: an ITF trace for display, with its schedule under `#meta`."""
+"""The file of a failure: an ITF trace for display, with its schedule under `#meta`.
+
+The key `nodes` there has the `version`, the name of the `failure`, whether it always `repeats`, the
+`seed` of the nodes, and the `steps`. If `settles` is true, a time without faults follows them.
+
+Each step has a `kind`, a `node`, a `serial` and the time `at`. A delivery has its `peer`, the
+`origin` of the message, and `again` if a copy stays. `request` is a request, `cut` a crash inside
+the step, and `slow` the most milliseconds that its work takes. A missing key is zero or empty.
+"""
 
 from __future__ import annotations
 

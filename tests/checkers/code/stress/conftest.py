@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.docs.long_examples import project_files
 from quorate.tests.docs.test_pages import files, write
 
 __all__ = ["own_imports", "quorate"]
@@ -12,5 +13,5 @@ __all__ = ["own_imports", "quorate"]
 
 @pytest.fixture
 def guide(quorate) -> None:
-    for name, text in (*files("stress.md"), *files("reference/stress.md")):
+    for name, text in (*files("stress.md"), *project_files("sentinel")):
         write(name, text)

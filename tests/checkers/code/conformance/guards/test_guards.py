@@ -489,10 +489,10 @@ def test_a_module_has_guards_in_conjuncts_and_domains(guard, domain, may_trim, v
 
 
 def test_the_commands_save_the_run_and_list_the_guard(quorate, tmp_path, monkeypatch):
-    from quorate.tests.docs.test_pages import files
+    from quorate.tests.docs.long_examples import project_files
 
     monkeypatch.chdir(tmp_path)
-    for name, text in files("guards.md"):
+    for name, text in project_files("journal"):
         (tmp_path / name).write_text(text)
     assert quorate("ci", "--workers", "1").status == 1
     assert quorate("conform", "journal", "--json", "result.json").status == 1
