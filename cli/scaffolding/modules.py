@@ -15,6 +15,7 @@ from quorate.api.catalog.modules import find_module, module_model
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
+from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
@@ -136,21 +137,25 @@ def _entries(instances: Mapping[Path, ModuleInstance]) -> Iterator[str]:
 
 def _adapter(path: Path, instances: Mapping[Path, ModuleInstance]) -> str:
     first = next(iter(instances.values()))
+    specification = first.specification
+    endings = {action.name for action in specification.actions if is_ending(action, specification)}
+    cases = (_case(action, has_code=action.name not in endings) for action in _actions(instances))
     return _filled(
         "module_adapter.py.in",
         module=path.name,
-        cases="\n".join(map(_case, _actions(instances))),
+        cases="\n".join(cases),
         variables="\n".join(_variables(first)),
     )
 
 
-def _case(action: Action) -> str:
+def _case(action: Action, *, has_code: bool) -> str:
     names = [parameter.name for parameter in action.parameters]
     pattern = ", ".join(f"{_quoted(name)}: {_local(name)}" for name in names)
-    return (
-        f"            case {_quoted(action.name)}, {{{pattern}}}:\n"
-        f'                raise NotImplementedError("call your code for {action.name} here")'
-    )
+    if has_code:
+        body = f'raise NotImplementedError("call your code for {action.name} here")'
+    else:
+        body = "pass  # PlusCal adds this step after the end, and it changes nothing."
+    return f"            case {_quoted(action.name)}, {{{pattern}}}:\n                {body}"
 
 
 def _local(parameter: str) -> str:

@@ -21,10 +21,14 @@ _ENDINGS = "Terminating", "Next"
 
 def is_unclaimed_ending(action: Action, specification: Specification) -> bool:
     """True for the stuttering that PlusCal adds after the end, unless termination is claimed."""
+    is_claimed = any(claim.name == "Termination" for claim in specification.module.properties)
+    return not is_claimed and is_ending(action, specification)
+
+
+def is_ending(action: Action, specification: Specification) -> bool:
+    """True for the stuttering that PlusCal adds after the end."""
     module = specification.module
     if Path(action.span.file) not in module.algorithm_files:
-        return False
-    if any(claim.name == "Termination" for claim in module.properties):
         return False
     name = action.name.rpartition("!")[2]
     if name in module.definitions and name not in _ENDINGS:

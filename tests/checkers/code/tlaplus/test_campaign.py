@@ -191,6 +191,27 @@ def test_init_writes_an_instance_for_each_configuration_and_an_adapter_that_runs
     assert "\n\n\n" not in ran.out
 
 
+ALGORITHM = """
+---- MODULE Once ----
+(* --algorithm Once
+variable x = 0;
+begin Set: x := 1;
+end algorithm *)
+====
+"""
+
+
+@pytest.mark.parametrize("claim", ["", "PROPERTY Termination"])
+def test_init_asks_for_no_code_for_the_step_that_pluscal_adds(quorate, claim):
+    Path("own").mkdir()
+    Path("own/Once.tla").write_text(ALGORITHM, encoding="utf-8")
+    Path("own/Once.cfg").write_text(f"SPECIFICATION Spec {claim}", encoding="utf-8")
+    assert quorate("init", "own/Once.tla").status == 0
+    adapter = Path("own/once_adapter.py").read_text(encoding="utf-8")
+    assert "call your code for Set" in adapter
+    assert 'case "Terminating", {}:\n                pass' in adapter
+
+
 COUNTER = """
 ---- MODULE Counter ----
 EXTENDS Naturals
