@@ -485,7 +485,7 @@ class OmissionKind(BaseKind):
     UNUSED_RATE = _DOUBT, "{}"
 
     # Of mutants, versions and exported modules
-    UNDECIDED_CLAIM = _DOUBT, "claims that may be empty: {}"
+    UNDECIDED_CLAIM = _DOUBT, "it is open whether these claims can fail in each instance: {}"
     UNCHECKED_NEARBY = _LIMIT, "{}"
     PAST_ERROR = _LIMIT, "runs past an error: {}"
     UNDECIDED_MUTANT = _DOUBT, "{}"

@@ -337,8 +337,8 @@ REMEDIES = {
     "IDLE_FAULT": 'switch it on, or give it the rate "never"',
     "UNUSED_RATE": "correct the entry, or delete it",
     # Of mutants, versions and exported modules
-    "UNDECIDED_CLAIM": "choose one --instance, or raise --time-limit",
-    "UNCHECKED_NEARBY": "raise --time-limit, or run `quorate check` with these values",
+    "UNDECIDED_CLAIM": "run `quorate review` on one --instance, or with a higher --time-limit",
+    "UNCHECKED_NEARBY": "run `quorate check` with these values, or give the review more time",
     "PAST_ERROR": "run `quorate check` with these values",
     "UNDECIDED_MUTANT": "mutate a smaller instance",
     "UNJUDGED_MUTANTS": "mutate a smaller instance, or for longer",

@@ -337,7 +337,9 @@ def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quora
     quorate("report", "--out", "page")
     page = of_page(Path("page").read_text())
     assert "doubt: shelf, measure soon: objects that Python may share" in page
-    assert "doubt: review of shelf: claims that may be empty: saved_is_older" in page
+    assert "doubt: review of shelf: it is open whether these claims can fail in each" in page
+    assert "in each instance: saved_is_older" in page
+    assert "run <code>quorate review</code> on one --instance" in Path("page").read_text()
 
 
 def test_a_doubt_names_its_line_and_what_would_close_it(quorate):
