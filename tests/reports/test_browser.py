@@ -23,8 +23,10 @@ from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.reports import histories, timeline
+from quorate.reports.contents import ReportedInstance
 from quorate.reports.counterexample import run_of_nodes
 from quorate.reports.html import render
+from quorate.support.omissions import OmissionKind
 from quorate.tests.api.test_figures import STALE_READ, climbed
 from quorate.tests.checkers.code.histories.generated import history
 from quorate.tests.cli.explore_server.serving import served
@@ -185,6 +187,27 @@ def test_the_first_screen_has_the_name_the_verdict_and_the_picture(
     lines = [line.bounding_box()["x"] for line in page.locator(".lifelines i").all()[:2]]
     arrow = page.locator(".arrow").first.bounding_box()
     assert [arrow["x"], arrow["x"] + arrow["width"]] == pytest.approx(lines, abs=2)
+
+
+def test_a_long_doubt_leaves_the_picture_on_the_first_screen(page, tmp_path):
+    protocol = pictured("two-phase-commit")
+    doubt = OmissionKind.UNDECIDED_CLAIM.of(", ".join(f"claim{number}" for number in range(150)))
+    job = protocol.cases[0].judged
+    case = ReportedInstance(replace(job, further_doubts=(doubt,)))
+    file = tmp_path / "report.html"
+    file.write_text(render(contents(replace(protocol, cases=(case,)))), encoding="utf-8")
+    page.set_viewport_size({"width": 390, "height": 800})
+    page.goto(file.as_uri())
+    expect(page.locator(".verdict")).to_contain_text("1 doubt remains")
+    assert page.locator(".arrow").first.bounding_box()["y"] < 800
+    text = page.locator(".doubts div")
+    is_whole = "(node) => node.scrollHeight <= node.clientHeight + 1"
+    page.emulate_media(media="print")
+    assert text.evaluate(is_whole)
+    page.emulate_media(media="screen")
+    assert not text.evaluate(is_whole)
+    text.click()
+    assert text.evaluate(is_whole)
 
 
 def test_the_code_stands_beside_the_spec(page: Any, address: str) -> None:
