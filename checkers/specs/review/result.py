@@ -262,6 +262,10 @@ class ReviewResult:
         """The claims that have this worth in some instance."""
         return list(dict.fromkeys(one.claim for one in self.ratings if one.worth is worth))
 
+    def is_tested(self, claim: str) -> bool:
+        """True if a flaw or a mutant violates a claim in some instance."""
+        return claim in self.claims(ClaimStrength.TESTED)
+
     def empty_in(self, claim: str) -> list[str]:
         """The instances in which a claim is empty, with a reason or without."""
         empty = (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED)

@@ -151,7 +151,9 @@ def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quora
     Path("manifest.toml").write_text(MANIFEST.rpartition("[[instances]]")[0])
     page = quorate("report", "shop.py", "--out", "-", "--workers", 1, "--trials", 600).out
     assert "closed_late says nothing in two: the situation that it is about never arises" in page
-    assert "empty</a> in one" in page
+    link = '<a href="#shop/review">says nothing</a>'
+    assert f'<small class="bad">but it {link} in two' in page
+    assert f"<small>{link} in 1 instance" in page  # `exclusive` can fail in the other
     assert "<code>self.signed</code> is never false<small>shop.py:18" in page
 
 
