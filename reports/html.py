@@ -141,7 +141,7 @@ def _environment() -> Environment:
         first_sentence=_first_sentence,
         body=_body,
         broken_by_code=broken_by_code,
-        sentence=lambda text: text[:1].upper() + text[1:],
+        sentence=_sentence,
     )
     return environment
 
@@ -210,6 +210,12 @@ def _prose(text: str) -> Markup:
 def _breakable(text: str) -> Markup:
     """Escape a name or a call, and let a line end between its words."""
     return Markup("<wbr>").join(re.split(r"(?<=[_(])|(?<=[a-z])(?=[A-Z])", text))
+
+
+def _sentence(text: str) -> str:
+    """Begin with a capital, unless the first word is a name such as `votedFor` or `next_index`."""
+    is_name = re.match(r"[a-z]+[A-Z_\d\[(]", text)
+    return text if is_name else text[:1].upper() + text[1:]
 
 
 def _first_sentence(text: str) -> str:

@@ -116,6 +116,9 @@ def _code_clause(protocols: Sequence[ProtocolReport]) -> str:
         return "some code is known to differ from the design"
     driven = [test for protocol in protocols for test in protocol.conformed]
     if not driven:
+        jobs = (job for protocol in protocols for job in protocol.judged)
+        if any(job.readings for job in jobs):
+            return "the code was tested only on the design's counterexamples"
         return "no code was tested"
     if not all(test.answer in ("passed", "conforms") for test in driven):
         return ""

@@ -10,6 +10,7 @@ import pytest
 
 from quorate.reports.contents import ProtocolReport
 from quorate.reports.html import PACKAGE, render
+from quorate.reports.problems import assurance
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited
 from quorate.tests.reports.pages import Page, commit, contents, lock
 
@@ -183,6 +184,32 @@ def test_no_page_names_the_folders_of_the_machine_for_what_comes_with_quorate(
     page = render(contents(dataclasses.replace(first, cases=(case,))))
     assert f" x.py:{claim.line}<" in page
     assert str(PACKAGE) not in page
+
+
+def test_built_in_code_is_named_by_its_place_in_the_package(protocols):
+    (code,) = protocols[0].code
+    job = code.judged[0]
+    tested = dataclasses.replace(job.tested, files=(str(PACKAGE / "implementations/x.py"),))
+    code = dataclasses.replace(code, judged=(dataclasses.replace(job, tested=tested),))
+    page = render(contents(dataclasses.replace(protocols[0], code=(code,))))
+    assert "<code>quorate/implementations/x.py</code>" in page
+
+
+def test_code_on_which_counterexamples_were_replayed_is_not_called_untested(protocols):
+    replayed = dataclasses.replace(protocols[0], conformed=())
+    assert assurance([replayed]).endswith("was tested only on the design's counterexamples.")
+    assert assurance([dataclasses.replace(replayed, code=())]).endswith("no code was tested.")
+
+
+@pytest.mark.parametrize(
+    ("text", "shown"),
+    [("votedFor is lost", "votedFor"), ("a_vote is lost", "a_vote"), ("a vote is lost", "A vote")],
+)
+def test_a_name_at_the_start_of_a_sentence_keeps_its_spelling(protocols, text, shown):
+    case = protocols[1].found[0]
+    case = dataclasses.replace(case, flaws=(dataclasses.replace(case.flaws[0], text=text),))
+    page = render(contents(dataclasses.replace(protocols[1], cases=(case,))))
+    assert f'<th scope="row">{shown} is lost' in page
 
 
 def test_code_is_not_blamed_for_a_flaw_that_plays_no_part(tmp_path: Path) -> None:
