@@ -165,13 +165,20 @@ PAGES = {  # each with the pages whose files it continues
     # Further examples in the same form, which the manual does not show.
     "../tests/docs/transcripts/classes.txt": ("language.md", "tutorial.md", "processes.md"),
     "../tests/docs/transcripts/modules.txt": ("from-tla.md", "tla-code.md"),
+    "../tests/docs/transcripts/code.txt": LEASE,
+    "../tests/docs/transcripts/kafka.txt": (),
+    **dict.fromkeys(when_deep("../tests/docs/transcripts/tickets.txt"), ()),
+}
+SERVERS = {
+    "databases.md": ("postgres", "redis_server"),
+    "../tests/docs/transcripts/tickets.txt": ("postgres",),
 }
 
 
 @pytest.mark.parametrize("page", PAGES)
 @pytest.mark.usefixtures("shared_interception")
 def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> None:
-    for server in ("postgres", "redis_server") if page == "databases.md" else ():
+    for server in SERVERS.get(page, ()):
         request.getfixturevalue(server)
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.delenv("COLUMNS")

@@ -1,5 +1,6 @@
 """The manual, the template of `init` and the examples import only what is public."""
 
+import pkgutil
 import re
 
 import pytest
@@ -58,3 +59,15 @@ def test_readers_are_shown_only_public_imports(pattern):
 )
 def test_an_internal_or_old_name_is_found(text, name):
     assert internal(text) == [f"quorate.{name}"]
+
+
+def test_the_codecs_of_the_cores_exist():
+    codecs = [
+        f"{module}.{name}"
+        for module, names in NAMES.items()
+        for name in names
+        if name in ("persist", "load", "RaftJournal", "CODEC", "STORE_CODEC")
+    ]
+    assert "quorate.implementations.gfs.CODEC" in codecs
+    for codec in codecs:
+        assert pkgutil.resolve_name(codec)
