@@ -104,6 +104,9 @@ def _module_details(plan: ProjectScaffold, module: Path) -> Iterator[Line]:
 def _written(plan: ProjectScaffold) -> Iterator[Line]:
     yield from (f"  {file.name:<30} {file.about}" for file in plan.files)
     yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
+    for name, text in plan.to_paste.items():
+        yield heading(f"Add this to {name}:")
+        yield from (Text(line, no_wrap=True) for line in text.splitlines())
 
 
 def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:

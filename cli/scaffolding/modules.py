@@ -21,7 +21,14 @@ from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
 from quorate.traces.plain_values import plain
 
-from .project import TEMPLATE, ProjectScaffold, ScaffoldFile, configure, ignore_results
+from .project import (
+    IGNORING_NOTE,
+    TEMPLATE,
+    ProjectScaffold,
+    ScaffoldFile,
+    configure,
+    ignore_results,
+)
 
 _KIND_BY_WORD = {
     "crash": Kind.CRASH,
@@ -32,6 +39,9 @@ _KIND_BY_WORD = {
     "lose": Kind.DROP,
     "duplicate": Kind.DUPLICATE,
     "receive": Kind.DELIVER,
+    "recv": Kind.DELIVER,
+    "rcv": Kind.DELIVER,
+    "deliver": Kind.DELIVER,
 }
 """Guesses, which the manifest has only as comments."""
 _LONGEST_EXAMPLE = 60  # characters of an initial value in a comment
@@ -60,8 +70,8 @@ def plan_for_module(path: Path) -> ProjectScaffold:
         configure(plan, manifest)
         ignore_results(plan)
     else:
-        place = _quoted((folder / manifest).relative_to(root).as_posix())
-        plan.notes.append(f"`ci` needs {place} in tool.quorate.manifests of {root / PROJECT}")
+        configure(plan, (folder / manifest).relative_to(root).as_posix(), above=root)
+        plan.notes.append(IGNORING_NOTE)
     return plan
 
 

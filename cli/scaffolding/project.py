@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import shutil
 from dataclasses import dataclass, field
@@ -35,6 +36,7 @@ _FILLED_IN = {
     "specs/README.md": ("nodes/guide.md", "what to try"),
 }
 """The same for the files that the projects of nodes share."""
+IGNORING_NOTE = "counterexamples go to quorate-traces/, which .gitignore can leave out"
 _STRICT = "strict = true  # A doubt stops `quorate ci`, unless the manifest accepts it."
 _WORKFLOW = ".github/workflows/quorate.yml"
 _REQUIREMENTS = "specs/requirements.txt"
@@ -57,6 +59,8 @@ class ProjectScaffold:
     folder: Path
     files: list[ScaffoldFile] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    to_paste: dict[str, str] = field(default_factory=dict)
+    """The text that the user is to add to each file outside the folder."""
 
 
 def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
@@ -96,7 +100,7 @@ def ignore_results(plan: ProjectScaffold) -> None:
     if not os.path.lexists(plan.folder / ".gitignore"):
         plan.files.append(ScaffoldFile(".gitignore", _template("gitignore"), "leaves out results"))
     else:
-        plan.notes.append("counterexamples go to quorate-traces/, which .gitignore can leave out")
+        plan.notes.append(IGNORING_NOTE)
 
 
 def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
@@ -131,22 +135,29 @@ def _require_quorate(plan: ProjectScaffold) -> None:
     plan.files.append(ScaffoldFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
-def configure(plan: ProjectScaffold, place: str) -> None:
-    """Plan `[tool.quorate]` for the manifests at a place. A project's own settings stay."""
-    file = plan.folder / PROJECT
-    text = f'[tool.quorate]\nmanifests = ["{place}"]\n{_STRICT}\n'
+def configure(plan: ProjectScaffold, place: str, above: Path | None = None) -> None:
+    """Plan `[tool.quorate]` for the manifests at a place. A project's own settings stay.
+
+    If the project's file is in a folder `above` that of the plan, the user is to edit it.
+    """
+    file = (above or plan.folder) / PROJECT
+    name = os.path.relpath(file) if above else PROJECT
+    quoted = json.dumps(place, ensure_ascii=False)
+    text = f"[tool.quorate]\nmanifests = [{quoted}]\n{_STRICT}\n"
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
-        if not {Path(place), Path()} & set(map(Path, own.manifests)):
-            plan.notes.append(f'first add "{place}" to `manifests` in {PROJECT}')
+        if not {Path(place), *Path(place).parents} & set(map(Path, own.manifests)):
+            plan.notes.append(f"first add {quoted} to `manifests` in {name}")
         if own.strict is None:
-            plan.notes.append(f"with `strict = true` in {PROJECT}, no doubt passes unnoticed")
-    elif _takes_configuration(file, text):
-        plan.files.append(ScaffoldFile(PROJECT, f"\n{text}", "added [tool.quorate]", True))
+            plan.notes.append(f"with `strict = true` in {name}, no doubt passes unnoticed")
+    elif not _takes_configuration(file, text):
+        settings = f"tool.quorate.manifests = [{quoted}] and tool.quorate.strict = true"
+        plan.notes.append(f"first set {settings} in {name}")
+    elif above:
+        plan.to_paste[name] = text
     else:
-        settings = f'tool.quorate.manifests = ["{place}"] and tool.quorate.strict = true'
-        plan.notes.append(f"first set {settings} in {PROJECT}")
+        plan.files.append(ScaffoldFile(PROJECT, f"\n{text}", "added [tool.quorate]", True))
 
 
 def _takes_configuration(file: Path, text: str) -> bool:
