@@ -24,10 +24,10 @@ from quorate.traces.display.edits import edits
 from quorate.traces.display.events import (
     SYSTEM,
     DiagramEvent,
+    copies_sent_in,
     events_of,
     lanes,
     message_text,
-    sent_in,
 )
 from quorate.traces.display.glossary import ANY_STEP
 from quorate.traces.display.printing import alias_lines
@@ -148,7 +148,7 @@ def counterexample(
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
-    sent = sent_in(trace, labels)
+    sent = copies_sent_in(trace, labels)
     found = events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
     nodes = dict.fromkeys(node for at in range(len(trace)) for node in _nodes(trace.shown(at)))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -14,8 +14,8 @@ from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff
 from quorate.traces.display.edits import edits
 from quorate.traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text
-from quorate.traces.display.glossary import ANY_STEP
-from quorate.traces.display.messages import added_records, message_of
+from quorate.traces.display.glossary import ANY_STEP, RECEIVERS
+from quorate.traces.display.messages import SENDERS, added_records, message_of, sent_by
 from quorate.traces.formatting import record_fields, record_name, show
 from quorate.traces.trace import Trace
 
@@ -67,7 +67,10 @@ def sequence_picture(
     trace: Trace, semantics: Semantics, machines: Sequence[StateMachine]
 ) -> SequencePicture:
     """The diagram of a run, whose property is its witness."""
-    declared = events_of(trace)
+    declared = [
+        _at_named_end(trace, index, event, sent_by(trace, index + 1), SENDERS)
+        for index, event in enumerate(events_of(trace))
+    ]
     events: list[DiagramEvent] = []
     texts = []
     for label, event in zip(trace.labels, declared, strict=True):
@@ -145,6 +148,7 @@ def _inferred_arrow(
     if needed is None:
         return None
     source = earlier[needed.step].target
+    event = _at_named_end(trace, index, event, needed.records, RECEIVERS)
     records = [record for record in needed.records if _mentions(record, event.target)]
     if source == event.target and records and _is_only_named(trace, index, source):
         event = replace(event, target=trace.meta.roles.get(ANY_STEP, SYSTEM))
@@ -156,6 +160,28 @@ def _inferred_arrow(
         for record in records or needed.records
     }
     return arrow, texts.pop() if len(texts) == 1 else trace.variables[needed.variable]
+
+
+def _at_named_end(
+    trace: Trace, index: int, event: DiagramEvent, records: Iterable[Value], fields: Container[str]
+) -> DiagramEvent:
+    """Move a step whose lane is a guess to the node in one of the `fields` of its records.
+
+    The step must change something of that node, and nothing of the lane that it leaves.
+    """
+    if event.source or trace.labels[index].action in trace.meta.roles:
+        return event
+    before, after = (cells_of(trace.variables, state) for state in trace.states[index : index + 2])
+    changed = {cell.key for cell in before | after if before.get(cell) != after.get(cell)}
+    ends = {
+        show(value)
+        for record in records
+        for name, value in record_fields(record)
+        if name in fields and isinstance(value, Node) and show(value) in changed
+    }
+    if len(ends) != 1 or event.target in changed:
+        return event
+    return replace(event, target=ends.pop())
 
 
 def _mentions(record: Value, lane: str) -> bool:

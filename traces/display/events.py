@@ -13,6 +13,7 @@ from quorate.language.values.tla import ModelNode, TlaRecord
 
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show, step_text
 from ..trace import DATA, Trace
+from .copies import sendings_of_copies
 from .glossary import ANY_STEP, OF_THE_NETWORK, RECEIVER_OF, RECEIVERS, WITHOUT_NODE
 from .messages import OF_MESSAGES, SENDERS, added_records, fields_of
 from .messages import message_of as message_of
@@ -65,7 +66,7 @@ def events_of(
     found = events(labels if participants else named, participants)
     anyone = roles.get(ANY_STEP, SYSTEM)
     has_messages = any(label.kind in OF_MESSAGES for label in labels)
-    sent = sent_in(trace, labels) if has_messages else [None] * len(labels)
+    sent = copies_sent_in(trace, labels) if has_messages else [None] * len(labels)
     for at, (label, event) in enumerate(zip(labels, found, strict=True)):
         source = event.source
         target = event.target
@@ -85,6 +86,9 @@ def events_of(
             target = actor or _actor(roles.get(WITHOUT_NODE + label.action), named[at]) or anyone
         if step and source and (source == SYSTEM or not (participants or _has_sender(label))):
             source = found[step - 1].target
+        elif step and not participants and _is_passed_on(labels[step - 1], label):
+            hop = found[step - 1].target
+            source = source if hop in (anyone, target) else hop
         elif source == SYSTEM:
             source = anyone if event.source else None
         text = event.text if participants else step_text(label)
@@ -127,6 +131,17 @@ def _has_sender(label: Label) -> bool:
     return any(name in SENDERS for name, _ in (*label.parameters, *fields_of(message_of(label))))
 
 
+def _is_passed_on(earlier: Label, label: Label) -> bool:
+    """True if a delivery has sent a message that still names the sender of the delivered one."""
+    if earlier.kind is not Kind.DELIVER or label.kind not in OF_MESSAGES:
+        return False
+    old, new = (
+        {name: value for name, value in fields_of(message_of(step)) if name in SENDERS}
+        for step in (earlier, label)
+    )
+    return old == new and any(isinstance(value, Node | str) for value in new.values())
+
+
 def _without_data(label: Label, sets: Container[str]) -> Label:
     """A step without the nodes that are data, in its arguments and in the fields of its message."""
 
@@ -165,6 +180,20 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
             if not is_received or (variable, record) in networks:
                 networks.add((variable, record))
                 sent[record] = number
+    return found
+
+
+def copies_sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
+    """As `sent_in`, but exact for messages without a sender, which several nodes may have sent."""
+    found = sent_in(trace, labels)
+    unsigned = [
+        index
+        for index, label in enumerate(labels)
+        if label.kind in OF_MESSAGES and not (message_of(label) is None or _has_sender(label))
+    ]
+    exact = sendings_of_copies(trace, labels) if unsigned else {}
+    for index in unsigned:
+        found[index] = exact.get(index, found[index])
     return found
 
 
