@@ -58,7 +58,9 @@ def _details(
             yield path
         is_good = replayed.reading is not None and replayed.reading.mark is CodeGrade.GOOD
         if is_good and not is_verbose():
-            yield from more("the steps of the trace")
+            limits = list(limits_among(replayed.result.omissions))
+            unchecked = ", and what was not checked" if limits else ""
+            yield from more(f"the steps of the trace{unchecked}")
         else:
             yield from _steps(replayed)
         return

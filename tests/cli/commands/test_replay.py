@@ -54,6 +54,23 @@ def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
     return path
 
 
+def test_a_short_pass_says_that_something_was_not_checked(
+    quorate: Quorate, stolen: Path, tmp_path: Path
+) -> None:
+    source = f"""{ADAPTER}
+from quorate.harness.outside import note_omission
+from quorate.support.omissions import OmissionKind
+
+class Limited(Adapter):
+    def start(self, parameters, flaws):
+        note_omission(OmissionKind.OUT_OF_SCOPE.of("the weather"))
+        return super().start(parameters, flaws)
+"""
+    limited = f"{write(tmp_path, 'limited.py', source)}:Limited"
+    assert "not checked" in quorate("replay", stolen, "--against", limited, "--fixed").out
+    assert "not checked" not in quorate("replay", stolen, "--fixed").out
+
+
 def test_fixed_fails_on_code_that_has_the_mistake(
     quorate: Quorate, stolen: Path, tmp_path: Path
 ) -> None:
