@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from quorate.checkers.specs.review.result import FindingKind
 from quorate.harness.judgement import CodeGrade
-from quorate.support.omissions import SourceLine, bug_phrase
+from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase
 from quorate.support.plurals import counted
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
@@ -76,8 +76,8 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
     kept = [claim for claim in claims if claim.verdict in GOOD]
     code = _code_clause(protocols)
     if all(claim.is_witness for claim in kept):
-        if code == f"the {_NODES_PASS}":
-            return f"The {_NODES_PASS}."
+        if code.startswith(f"the {_NODES_PASS}"):
+            return f"T{code[1:]}."
         if kept:
             return "No claim of the design but a witness was found to hold."
         return "No claim of the design was found to hold."
@@ -103,11 +103,14 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
 
 def _in_instances(claims: Sequence[PropertyRow]) -> str:
     """The number of some claims, and of the instances in which searches have found them to hold."""
-    cases = (case.judged for claim in claims for case in claim.unflawed)
+    cases = [case.judged for claim in claims for case in claim.unflawed]
     count = len({(judged.model, judged.instance) for judged in cases})
     is_partial = any(len(claim.unflawed) < count for claim in claims)
     where = ", each in at least one of" if is_partial else " in"
-    return f"{counted(len(claims), 'claim')}{where} {counted(count, 'small instance')}"
+    told = f"{counted(len(claims), 'claim')}{where} {counted(count, 'small instance')}"
+    if any(limit.kind is OmissionKind.CONSTRAINT for job in cases for limit in job.omissions):
+        return f"{told}, as far as a constraint let the search go"
+    return told
 
 
 def _code_clause(protocols: Sequence[ProtocolReport]) -> str:
@@ -122,9 +125,11 @@ def _code_clause(protocols: Sequence[ProtocolReport]) -> str:
         return "no code was tested"
     if not all(test.answer in ("passed", "conforms") for test in driven):
         return ""
+    tested = sum(bool(protocol.conformed) for protocol in protocols)
+    share = f" (for {tested} of the {len(protocols)} designs)" if protocols[tested:] else ""
     if any(test.has_nodes for test in driven):
-        return f"the {_NODES_PASS}"
-    return "the code does what the design says in every step that was tried"
+        return f"the {_NODES_PASS}{share}"
+    return f"the code does what the design says in every step that was tried{share}"
 
 
 def promise(protocol: ProtocolReport, name: str) -> str:

@@ -255,6 +255,11 @@ class Model(abc.ABC):
         return ()
 
     @property
+    def data_files(self) -> tuple[Path, ...]:
+        """The files of data that the spec is known to read."""
+        return ()
+
+    @property
     def python_modules(self) -> tuple[ModuleType, ...]:
         """The modules that define the spec, its flaws and its claims."""
         return ()

@@ -155,6 +155,15 @@ class ModuleModel(Model):
         return self.specification.module.files
 
     @property
+    def data_files(self) -> tuple[Path, ...]:
+        """See `Model`. A path that comes from the environment is not known."""
+        found = []
+        for read in self.specification.inputs:
+            paths = Path(read.name), self.source.path.parent / read.name
+            found += [path for path in paths if path.is_file()][:1]
+        return tuple(found)
+
+    @property
     def roles(self) -> Mapping[str, str]:
         """What the manifest says about diagrams."""
         if self.manifest is None:

@@ -35,7 +35,7 @@ from ..folders import require_file, write_or_note
 from ..judging.change.review import review_change
 from ..judging.earlier_facts import project_at
 from ..judging.implied import is_implied, reported_manifest
-from ..judging.opening.commits import with_commit
+from ..judging.opening.commits import commit_with, with_commit
 from ..judging.protocols import contents_of
 from ..judging.report_data import ReportLimits
 from ..judging.revisions import GitRevision
@@ -140,8 +140,9 @@ def report_on(
     if since and unlisted:
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else GitRevision.named(since)
+    at_start = [commit_with(manifest.path) for manifest in manifests]
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
-    protocols = tuple(map(with_commit, protocols, manifests))
+    protocols = tuple(map(with_commit, protocols, manifests, at_start))
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
     if revision is not None:

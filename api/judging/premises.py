@@ -27,6 +27,8 @@ from quorate.reports.counterexample import counterexample
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
+from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
 
 from ..catalog.model import Model
 from ..catalog.registry import with_class
@@ -42,6 +44,7 @@ FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 """The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
 _FARTHEST = 3  # from a parameter's value
 _MOST_CHANGES = 3  # searches for one condition
+_MOST_NAMED = 3  # claims that a trial leaves out
 
 _Found = tuple[Instance, CheckResult]
 _Checker = Callable[[CheckLimits], _Found]
@@ -56,7 +59,8 @@ def premises(
 ) -> tuple[ModelAssumption, ...]:
     """The assumptions under which claims hold. All searches together take about `seconds`."""
     holding = [case for case in cases if case.holds and not (case.flaws or case.is_proof)]
-    trials = _AssumptionChecks(model, Deadline(seconds), seconds / 3)
+    held = dict.fromkeys(name for case in holding for name in case.judged.result.properties)
+    trials = _AssumptionChecks(model, Deadline(seconds), seconds / 3, list(held))
     limits = list(_limits(cases, holding, meanings, trials))
     found = [
         *(premise for _, premise in limits),
@@ -104,7 +108,9 @@ def _limits(
             if name in other.judged.result.properties
         ]
         nearest, names = min(differences, key=lambda pair: len(pair[1]), default=(case, ()))
-        alone = [_alone(key, nearest, case, name, trials) for key in names if names[1:]]
+        is_alike = _configuration(trials.model, nearest) == _configuration(trials.model, case)
+        suspects = names if names[1:] or not is_alike else ()
+        alone = [_alone(key, nearest, case, name, trials) for key in suspects]
         if any(premise.breaks for premise in alone):
             for key, premise in zip(names, alone, strict=True):
                 if not premise.is_spare:
@@ -112,8 +118,17 @@ def _limits(
         elif names:
             kept = _settings(nearest, names)
             tried = f"With {_settings(case, names)}"
+            if not is_alike:
+                kept = f"The configuration of {nearest.judged.instance}, with {kept}"
+                tried = f"In that of {case.judged.instance}, with {_settings(case, names)}"
             found = ModelAssumption(kept, _descriptions(names, meanings), (name,), tried)
             yield names, replace(found, breaks=name, instance=case.judged.instance)
+
+
+def _configuration(model: Model, case: ReportedInstance) -> tuple[str, bool]:
+    """What an instance depends on beside its parameters. A `.cfg` may even name other actions."""
+    own = model.for_instance(case.judged.instance)
+    return own.origin, own.instance(case.judged.instance).view
 
 
 def _alone(
@@ -170,7 +185,8 @@ def _of_progress(
             verdicts = case.judged.result.properties
             names = [name for name in names if verdicts.get(name) is PropertyVerdict.HOLDS]
             if not names:
-                told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
+                where = f"In the instance {case.judged.instance}"
+                told.append(f"{where}, no claim that assumes it was found to hold even with it.")
                 continue
             search = partial(_without, trials.model, case.judged.instance, own, names)
             answer = trials.tried(found, case, search)
@@ -230,7 +246,9 @@ def _of_condition(
 ) -> ModelAssumption:
     """An `@assume`, tried with the smallest changes of one parameter that make it false."""
     found = ModelAssumption(condition.text.removesuffix("."), "a condition on the parameters")
-    if not holding or trials.deadline.is_over:
+    if not holding:
+        return replace(found, told="Not tried, since no instance was found to hold even with it.")
+    if trials.deadline.is_over:
         return found
     model = trials.model
     told = []
@@ -275,18 +293,24 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
 def _changed(model: Model, entry: str, limits: CheckLimits, **changes: Any) -> _Found:
     model = model.for_instance(entry, changes.get("set_", ()))
     settings = resolve_settings(model, instance=entry, **changes)
+    if "properties" not in changes:  # Any change drops the witnesses, but they can break too.
+        settings = replace(settings, properties=resolve_settings(model, instance=entry).properties)
     with tempfile.TemporaryDirectory() as folder:
         report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)
     return report.instance, report.result
 
 
 class _AssumptionChecks:
-    """Searches that end by `deadline`, and take at most `each` seconds."""
+    """Searches that end by `deadline`, and take at most `each` seconds.
 
-    def __init__(self, model: Model, deadline: Deadline, each: float) -> None:
+    `held` are the claims that hold in some instance.
+    """
+
+    def __init__(self, model: Model, deadline: Deadline, each: float, held: Sequence[str]) -> None:
         self.model = model
         self.deadline = deadline
         self._each = each
+        self._held = held
 
     def tried(
         self, premise: ModelAssumption, case: ReportedInstance, search: _Checker, change: str = ""
@@ -301,14 +325,40 @@ class _AssumptionChecks:
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
-            return replace(premise, told=f"{where}, nothing breaks.", is_spare=True)
+            told = f"{where}, {self._harmless(premise, result)}"
+            return replace(premise, told=told, is_spare=True)
         violation = next((violation for violation in result.violations if violation.trace), None)
         if violation is None or violation.trace is None:
-            why = result.reason or "; ".join(violation.message for violation in result.violations)
-            return replace(premise, told=f"{where}, there is no answer: {why}.")
+            return replace(premise, told=f"{where}, {_without_run(result)}")
         meta = replace(violation.trace.meta, roles=self.model.roles)
         trace = replace(violation.trace, meta=meta)
         shown = counterexample(
             trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
         )
         return replace(premise, told=where, breaks=violation.property, shown=shown)
+
+    def _harmless(self, premise: ModelAssumption, result: CheckResult) -> str:
+        """Say that nothing breaks, and what the search could not have shown."""
+        told = f"nothing breaks{_scope(result)}."
+        others = [name for name in self._held if name not in result.properties]
+        if premise.claims or not others:
+            return told
+        names = counted(len(others), "other claim") if others[_MOST_NAMED:] else ", ".join(others)
+        return f"{told} That instance does not check {names}."
+
+
+def _scope(result: CheckResult) -> str:
+    is_cut = any(omission.kind is OmissionKind.CONSTRAINT for omission in result.omissions)
+    return " inside the constraint" if is_cut else ""
+
+
+def _without_run(result: CheckResult) -> str:
+    """The words for a search that has neither passed nor found a counterexample."""
+    verdicts = result.properties.items()
+    lost = [name for name, verdict in verdicts if verdict is PropertyVerdict.UNREACHED]
+    if lost:
+        subject = f"witnesses {', '.join(lost)} are" if lost[1:] else f"witness {lost[0]} is"
+        return f"the {subject} impossible{_scope(result)}."
+    why = result.reason or "; ".join(violation.message for violation in result.violations)
+    answer = "the check fails" if result.verdict is Verdict.VIOLATED else "there is no answer"
+    return f"{answer}: {why}."

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.checkers.code.interleaving.timeline import table_lines
 from quorate.checkers.errors import SpecProblem
-from quorate.checkers.result import PYTHON
+from quorate.checkers.result import PYTHON, PropertyVerdict
 from quorate.checkers.specs.review.result import ReviewResult
 from quorate.harness.judgement import judge_replay, of_correct, same_end
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
@@ -95,7 +95,9 @@ def protocol_of(
         _case(model, job, flaws, _code_of(model, job.instance, judged)) for job in instances(judged)
     )
     texts = model.texts(instance)
-    files = _files(model, cases)
+    configured = _configured(model, cases)
+    files = dict.fromkeys(file for own in configured for file in own.files)
+    data_files = [file for own in configured for file in own.data_files]
     tried = premises(model, cases, texts.meanings, effort.trials, instance.assumptions)
     return ProtocolReport(
         name=manifest.name,
@@ -118,7 +120,7 @@ def protocol_of(
         definitions=texts.definitions,
         comments=texts.comments,
         files={relative(str(file)): texts.lines_of(file) for file in files if texts.lines_of},
-        sources=(*map(str, files), *_imported_files(model)),
+        sources=(*map(str, [*files, *data_files]), *_imported_files(model)),
         glossary=model.glossary(instance),
         measurements=tuple(
             for_report(model, entry)
@@ -135,13 +137,15 @@ def _untried(condition: str) -> ModelAssumption:
     return ModelAssumption(condition, "a condition on the constants", told=told)
 
 
-def _files(model: Model, cases: Iterable[ReportedInstance]) -> list[Path]:
-    """The spec's files in all its configurations."""
-    files = list(model.files)
+def _configured(model: Model, cases: Iterable[ReportedInstance]) -> list[Model]:
+    """The model in each of its configurations whose files can be read."""
+    models = [model]
     for case in cases:
         with contextlib.suppress(UsageError, SpecErrors):  # The instance's verdict has the error.
-            files += model.for_instance(case.judged.instance).files
-    return list(dict.fromkeys(files))
+            own = model.for_instance(case.judged.instance)
+            if own.files:
+                models.append(own)
+    return models
 
 
 def _imported_files(model: Model) -> Iterator[str]:
@@ -261,12 +265,19 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
 def _faults(
     model: Model, instance: Instance, cases: Sequence[ReportedInstance]
 ) -> Iterator[FaultDescription]:
-    """The kinds of environment steps that were taken in instances without flaws."""
-    correct = [case.judged for case in cases if not case.flaws]
+    """The kinds of environment steps that were taken in instances without flaws.
+
+    A fault that only occurs where no claim holds is not one that the design tolerates.
+    """
+    searched = [case.judged for case in cases if not (case.flaws or case.is_proof)]
+    holding = [job for job in searched if PropertyVerdict.HOLDS in job.result.properties.values()]
+    correct = holding or searched
     taken = {action for job in correct for action, times in job.result.coverage.items() if times}
     given = (job.check.inputs.parameters for job in correct)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
-    kinds = model.step_kinds(instance)
+    kinds = dict(model.step_kinds(instance))
+    if model.manifest:  # Another configuration of a module may have other actions.
+        kinds |= model.manifest.kinds
     for kind in _FAULTS:
         actions = [name for name, own in kinds.items() if own is kind]
         switches = [f"{name}=true" for name in switched if FAULT_SWITCHES.get(name) is kind]
