@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.reports.changes import review_headline, review_json
 from quorate.reports.contents import ChangeReview
-from quorate.reports.doubts import omissions_of, stopping_reason, unneeded_lines
+from quorate.reports.doubts import omissions_of, omissions_of_pass, stopping_reason, unneeded_lines
 from quorate.reports.findings import ReportedFinding, findings
 from quorate.reports.implementations import instances
 from quorate.reports.json_objects import Json
@@ -220,7 +220,7 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
         reason=reason,
         evidence=judged,
         covered=covered,
-        omissions=omissions_of(judged),
+        omissions=omissions_of(judged) if found else omissions_of_pass(judged),
     )
 
 

@@ -23,6 +23,7 @@ from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.support.suggestions import unknown
 from quorate.support.system import usable_cores
@@ -67,6 +68,7 @@ _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 _LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 _HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
+_HIGHER_SETTING = "raise `code_time` in [tool.quorate], now {}"
 _ANY_LIMIT = "give a high {}: without one, each search gets two minutes"
 
 
@@ -127,11 +129,13 @@ class ConformRequest:
 
     def advised(self, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
         """The omissions, of which those about time name the setting that has applied."""
-        remedy = ""
+        _, seconds = self.limits
         if self.time_limit is not None:
             remedy = _HIGHER_OPTION
-        elif self.limits[1] is None:
+        elif seconds is None:
             remedy = _ANY_LIMIT.format("--time-limit" if self.code_time is None else "`code_time`")
+        else:
+            remedy = _HIGHER_SETTING.format(counted(seconds, "second"))
         return tuple(
             replace(omission, own_remedy=remedy) if omission.kind in _LATE else omission
             for omission in omissions

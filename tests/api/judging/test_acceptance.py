@@ -218,6 +218,21 @@ def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
     assert "no longer needed" not in ran.out
 
 
+def test_a_strict_pass_says_why_a_doubt_has_not_stopped_it(quorate, project, with_doubt):
+    note = "a lack of time does not stop a strict pass"
+    with_doubt(OmissionKind.CUT_SHORT.of("overlapping steps"))
+    with_doubt(OmissionKind.CUT_SHORT.of("guards"))
+    with_doubt(OmissionKind.UNTESTED_WORK.of("crashes inside steps"))
+    project(LARGE, CODE, hidden())
+    told = " ".join(quorate("ci", "--no-cache").out.split())
+    assert told.count(note) == 1
+    assert "overlapping steps, guards" in told
+    project(LARGE, CODE, strict=False)
+    assert note not in " ".join(quorate("ci", "--no-cache").out.split())
+    project(LARGE, CODE)
+    assert note not in " ".join(quorate("ci", "--no-cache").out.split())
+
+
 def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt):
     project(LARGE, CODE, hidden())
     with_doubt(OmissionKind.UNCRASHED_HOST.of("spill"))

@@ -103,8 +103,8 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
 @pytest.mark.parametrize(
     ("setting", "given", "limit", "advice"),
     [
-        ("code_time = 777", None, "777", "raise `code_time`"),
-        ("", None, "60.0", "raise `code_time`"),
+        ("code_time = 777", None, "777", "raise `code_time` in [tool.quorate], now 777 seconds"),
+        ("", None, "60.0", "raise `code_time` in [tool.quorate], now 60 seconds"),
         ("code_time = 777", 888, "888", "give a higher --time-limit, or a higher `time_limit`"),
         ("code_time = 777", math.inf, "None", "give a high --time-limit"),
     ],
