@@ -343,3 +343,33 @@ def test_a_subject_describes_an_argument_that_acts_unless_it_names_that(sentence
         release.__doc__ = sentence
 
     assert roles_of(Lock).get("release") == role
+
+
+REPLIES = r"""---- MODULE Store ----
+CONSTANTS Keys, Servers
+VARIABLES msgs, done
+Ask(s) == msgs' = {[type |-> "ask", about |-> s]} /\ UNCHANGED done
+Answer(m) == m.type = "ask" /\ msgs' = {[type |-> "ok", about |-> ABOUT]} /\ UNCHANGED done
+Hear(m) == m.type = "ok" /\ done' = TRUE /\ UNCHANGED msgs
+Next == (\E s \in Servers: Ask(s)) \/ \E m \in msgs: Answer(m) \/ Hear(m)
+Init == msgs = {} /\ done = FALSE
+Inv == ~done
+====
+"""
+
+
+@pytest.mark.parametrize(
+    ("about", "actors", "reply"),
+    [
+        ("m.about", "", ("system", "s")),
+        ("m.about", 'Answer = "bank"', ("bank", "s")),
+        ("m.about", 'Answer = "bank"\nHear = "clerk"', ("bank", "clerk")),
+        ("m.about", 'Hear = "about"', ("system", "s")),
+        (r"CHOOSE k \in Keys: TRUE", 'Answer = "bank"', ("bank", "system")),
+    ],
+)
+@pytest.mark.usefixtures("quorate")
+def test_a_reply_of_a_module_goes_back_to_the_node_that_it_names(about, actors, reply):
+    write_store(f'[kinds]\nAnswer = "deliver"\nHear = "deliver"\n[actors]\n{actors}')
+    Path("Store.tla").write_text(REPLIES.replace("ABOUT", about))
+    assert ends("Store.tla") == [(None, "s"), ("s", reply[0]), reply]

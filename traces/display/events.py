@@ -78,6 +78,8 @@ def events_of(
             step = sent[step - 1]
         if target == SYSTEM and not (actor or participants):
             actor = _receiver(roles, label, named[at], found[step - 1].target if step else None)
+            if step and not actor and _is_reply(label, event, found[step - 1]):
+                actor = event.source
         if target != SYSTEM:
             target = target if participants else actor or target
         elif roles and label.kind in OF_THE_NETWORK and not (actor or message_of(label)):
@@ -119,6 +121,15 @@ def _receiver(
         return role
     node = _nodes_in_message(without_data).get(role)
     return None if node is None or show(node) == sender else show(node)
+
+
+def _is_reply(label: Label, event: DiagramEvent, sending: DiagramEvent) -> bool:
+    """True if the only node in a module's message is the one whose own message caused it.
+
+    `event` has taken that node for the sender. A class has docstrings to name its receivers.
+    """
+    is_unsigned = isinstance(message_of(label), TlaRecord) and not _has_sender(label)
+    return is_unsigned and event.source is not None and event.source == sending.source
 
 
 def _nodes_in_message(label: Label) -> dict[str, Value]:
