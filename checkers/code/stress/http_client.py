@@ -73,12 +73,15 @@ class HttpTemplateClient:
         values = {"key": call.key, "value": call.value, "client": client}
         if isinstance(call.value, tuple):
             values.update(zip(("old", "new"), call.value, strict=False))
-        if "sequence" not in request.fields:
+        if {"session", "sequence"}.isdisjoint(request.fields):
             return self._attempt(request, values)
         if "session" not in self._node.memory:
             self._node.memory["session"] = self._open_session(), count(1)
         session, numbers = self._node.memory["session"]
-        values.update(session=session, sequence=next(numbers))
+        values["session"] = session
+        if "sequence" not in request.fields:
+            return self._attempt(request, values)
+        values["sequence"] = next(numbers)
         try:
             return self._attempt(request, values)
         except (OSError, HTTPException):

@@ -112,3 +112,11 @@ def test_a_status_alone_says_that_a_cas_has_happened_only_if_nothing_else_can(
 ):
     requests = {"cas": HttpRequestTemplate("/{key}", **template)}
     assert perform(ClientCall("cas", 1, (2, 3)), said(200, body), requests=requests) == result
+
+
+def test_a_request_without_a_sequence_gets_its_session_and_is_sent_once():
+    asked = []
+    requests = {**REQUESTS, "read": HttpRequestTemplate("/{key}/{session}")}
+    with pytest.raises(HTTPException, match="HTTP 500"):
+        perform(ClientCall("read", 1), said(200, "42"), said(500), asked=asked, requests=requests)
+    assert asked == ["/session", "/1/42"]
