@@ -124,6 +124,7 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
     parser.add_argument("--model", required=True)
     parser.add_argument("--map", dest="log_map")
     parser.add_argument("--instance")
+    parser.add_argument("--cfg")
     parser.add_argument("--set", dest="parameters", action="append")
     parser.add_argument("--flaw", dest="flaws", action="append")
     parser.add_argument("--unlogged", action="append")

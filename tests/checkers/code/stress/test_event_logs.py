@@ -90,3 +90,14 @@ def test_the_built_in_nodes_log_more_than_any_memory_holds():
         top = toml.read(path).value
         if path.parts[-3] == "implementations" and "parameters" in top:
             assert top["parameters"]["max_event_bytes"] > 10**9, name
+
+
+def test_a_target_can_name_the_configuration_of_a_module(tmp_path):
+    module = tmp_path / "Flip.tla"
+    module.write_text("---- MODULE Flip ----\nVARIABLE x\nInit == x = TRUE\nTurn == x' = ~x\n====")
+    cfg = tmp_path / "Other.cfg"
+    cfg.write_text("INIT Init\nNEXT Turn\n")
+    log = tmp_path / "events.ndjson"
+    log.write_text('{"event": "Turn", "global": {"x": false}}\n')
+    found = stress_logs.validate_apart(log, [f"--model={module}", f"--cfg={cfg}"], Deadline(600))
+    assert found.verdict == "valid", found.detail
