@@ -6,7 +6,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from itertools import chain
 
+from quorate.language.cpython.declared_types import DeclaredMap
 from quorate.language.instance import Instance
+from quorate.language.outline import class_machine_of
+from quorate.language.spellings.declared import is_of_nodes
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Trap
 from quorate.language.values.tla import TlaSequence, TlaString, nodes_of
@@ -69,6 +72,8 @@ class NodeDomains:
             if isinstance(value, Mapping | TlaSequence)
         }
         universe = instance.universe
+        if universe.of_python:
+            self._of_variable |= _declared_keys(instance)
         ranges = {nodes_of(x.name) for action in instance.ir.actions for x in action.parameters}
         self._plain_nodes = frozenset[Value]().union(*ranges)
         self._declared: list[Iterable[Value]] = [
@@ -88,8 +93,18 @@ class NodeDomains:
         return Actor(name, self._peers[name], where, self._plain_nodes, self._possible)
 
     def has_entry(self, variable: str, name: str) -> bool:
-        """True if a variable has a value for a node from the start."""
+        """True if a variable has a value for a node from the start, or may by its type."""
         return _names(name, self._of_variable.get(variable, ()))
+
+
+def _declared_keys(instance: Instance) -> dict[str, frozenset[Value]]:
+    """The nodes that each map over nodes of a class may have as keys."""
+    variables = class_machine_of(instance.ir).program.variables
+    return {
+        name: frozenset(variable.declared.key.values())
+        for name, variable in variables.items()
+        if isinstance(variable.declared, DeclaredMap) and is_of_nodes(variable.declared.key)
+    }
 
 
 def _names(name: str, nodes: Iterable[Value]) -> bool:

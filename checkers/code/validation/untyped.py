@@ -118,7 +118,9 @@ class PatternMatcher(Matcher):
         parts = _parts_of(value)
         found = set()
         for key, part in pairs:
-            named = self.keys_named(parts, key, place.of_keys(value))
+            named = list(self.keys_named(parts, key, place.of_keys(value)))
+            if not named and part is None and isinstance(item, OwnEntry):
+                return not isinstance(value, TlaValue)  # Null is a node without an entry in a dict.
             fitting = [x for x in named if self._matches(part, parts[x], place.of_part(value, x))]
             if not fitting:
                 return False

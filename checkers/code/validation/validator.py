@@ -156,7 +156,7 @@ def _validate_run(
         stuck = next((event for event, _ in runs.next(here.cut)), None)
     elif stuck is not None:
         limit = search.steps.limit  # the step that was given up may be the one that the log needs
-        beyond = (one for one in events if one.unmodelled and one.line <= stuck.line)
+        beyond = (one for one in events if one.unmodelled and _is_up_to(one, stuck, runs))
         limit = limit or next((f"not modelled: {e.unmodelled} (line {e.line})" for e in beyond), "")
     states = search.possible or here.states
     return Validation(
@@ -174,6 +174,13 @@ def _validate_run(
         unused(events, runs.order),
         unverified=tuple(sorted(search.unverified)),
     )
+
+
+def _is_up_to(event: LogEvent, last: LogEvent, runs: PerNodeEvents) -> bool:
+    """True if an event is no later than another by its line, or by its clock or time."""
+    is_timed = runs.order in (EventOrder.CLOCK, EventOrder.TIME)
+    is_sorted_before = is_timed and runs.places[event.line] < runs.places[last.line]
+    return event.line <= last.line or is_sorted_before
 
 
 def _current(events: Sequence[LogEvent], instance: Instance) -> Sequence[LogEvent]:

@@ -132,3 +132,46 @@ def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> N
     write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
     ran = quorate("validate", "open.ndjson", *lease)
     assert (ran.status, "client has 3 values: log its value" in ran.out) == (3, True)
+
+
+@pytest.mark.parametrize(("time", "status"), [(1, 3), (3, 1)])
+def test_an_unmodelled_event_counts_from_its_time_in_joined_logs(
+    quorate: Quorate, lease: list[str], time: int, status: int
+) -> None:
+    events = [
+        {"event": "give_back", "node": "client1", "time": 2},
+        {"event": "lend", "node": "client2", "time": time, "unmodelled": "a restore"},
+    ]
+    write(Path(), "joined.ndjson", "\n".join(map(json.dumps, events)))
+    assert quorate("validate", "joined.ndjson", *lease).status == status
+
+
+GROWING_DICT = """\
+from quorate.language import Node, Nodes, Spec, action
+
+class Growing(Spec):
+    servers: Nodes
+    seen: dict[Node, int] = {}
+
+    @action
+    def see(self, server: Node):
+        self.seen[server] = eval("1")  # The compiler refuses this.
+
+    @action
+    def forget(self, server: Node):
+        self.seen.pop(server, None)
+"""
+
+
+@pytest.mark.parametrize(
+    ("event", "seen", "status"),
+    [("see", 1, 0), ("see", 2, 1), ("see", None, 1), ("forget", None, 0), ("forget", 1, 1)],
+)
+def test_state_gives_the_own_entry_of_a_dict_that_begins_empty_under_cpython(
+    quorate: Quorate, event: str, seen: int | None, status: int
+) -> None:
+    write(Path(), "growing.py", GROWING_DICT)
+    line = {"event": event, "node": "server1", "state": {"seen": seen}}
+    write(Path(), "seen.ndjson", json.dumps(line))
+    ran = quorate("validate", "seen.ndjson", "--model", "growing.py", "--set", "servers=2")
+    assert ran.status == status, ran
