@@ -43,6 +43,8 @@ class FaultTargets:
         self.downtimes: dict[TaskGroup, float] = {}
         """The hosts that have died, each with the seconds until it starts again."""
         self.machines = Machines(self._scheduler)
+        self._immortal: set[str] = set()  # the hosts that only a partition names
+        self._separable: set[str] = set()  # the hosts that a partition names
         self._cancelled: set[str] = set()
         self._starting = False
         self.operations = 0
@@ -65,6 +67,10 @@ class FaultTargets:
         self._names(coroutine, CANCEL)
         if not self._names(coroutine, *DEATHS, PARTITION):
             return coroutine
+        if self._names(coroutine, PARTITION):
+            self._separable.add(name)
+        if not self._names(coroutine, *DEATHS):
+            self._immortal.add(name)
         self.machines.add(name, coroutine)
         call = _call_of(coroutine)
         coroutine.close()
@@ -138,9 +144,17 @@ class FaultTargets:
                 for endpoint in sockets
                 if endpoint.peer is not None
             }
+        if kind in DEATHS:
+            return {name: host for name, host in self._hosts.items() if name not in self._immortal}
+        if kind == PARTITION and self._names_all_partitions():
+            return {name: host for name, host in self._hosts.items() if name in self._separable}
         if kind == PARTITION and not self._hosts:
             return {endpoint.home: endpoint for endpoint in sockets if endpoint.home}
         return self._hosts
+
+    def _names_all_partitions(self) -> bool:
+        functions = [function for kind, function in self._asked if kind == PARTITION]
+        return bool(functions) and all(functions)
 
     def _cancellable(self, task: Any) -> bool:
         coroutine = task.get_coro()
@@ -181,6 +195,8 @@ class FaultTargets:
 
     def _offer(self, group: TaskGroup, moment: str) -> bool:
         if group.dead or group.sleepers or group.name not in self._up:
+            return False
+        if group.name in self._immortal:
             return False
         self.operations += 1
         key = self._scheduler.numbered(f"{group.name} operation ")

@@ -60,6 +60,9 @@ _MISSING = object()
 _HEAP_TYPE = 1 << 9
 _gmtime = time.gmtime
 _localtime = time.localtime
+_asctime = time.asctime
+_ctime = time.ctime
+_strftime = time.strftime
 _gettime = time.clock_gettime
 _getaddrinfo = socket.getaddrinfo
 _UUID_EPOCH = -12_219_292_800  # 15 October 1582
@@ -456,6 +459,9 @@ def _clocks() -> dict[Any, Callable[..., Any]]:
         **dict.fromkeys((time.monotonic_ns, time.perf_counter_ns), lambda s: int(s.time() * 1e9)),
         time.gmtime: lambda s, when=None: _gmtime(_wall(s) if when is None else when),
         time.localtime: lambda s, when=None: _localtime(_wall(s) if when is None else when),
+        time.ctime: lambda s, when=None: _ctime(_wall(s) if when is None else when),
+        time.asctime: lambda s, *when: _asctime(*(when or [_localtime(_wall(s))])),
+        time.strftime: lambda s, form, *when: _strftime(form, *(when or [_localtime(_wall(s))])),
         time.clock_gettime: _by_number,
         time.clock_gettime_ns: lambda scheduler, clock: int(_by_number(scheduler, clock) * 1e9),
         time.sleep: _sleep,
