@@ -231,7 +231,7 @@ class NodeRuntime:
         """See `MessageReceiver`."""
         return (
             f"Check --data and --peer. If the latest folder of {self.name} is lost, "
-            f"{self.remedy()}. See 'A node that has lost its data' in the manual"
+            f"{self.remedy()}. See 'Bring a node back' in the manual"
         )
 
     def problem(self) -> str:

@@ -623,7 +623,7 @@ def _advice(node: str, claimant: str) -> str:
     return (
         f"{claimant} takes {node} for a member of another cluster. If {node} belongs there, it "
         "lacks that cluster's data: stop it, and check its --data, join and cluster, or see "
-        f"'A node that has lost its data' in the manual. If not, check the folder and the peers of "
+        f"'Bring a node back' in the manual. If not, check the folder and the peers of "
         f"{claimant}"
     )
 
