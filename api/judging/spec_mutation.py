@@ -182,16 +182,27 @@ def _compiled(
     findings.omissions += located(model, untried_in(instance))
     claims = [name for name in one.claims if not model.is_witness(name)]
     claims += one.entry.witnesses if one.entry else ()
-    result = explore_compiled(
-        instance,
-        workers=1,
-        properties=claims,
-        symmetry=one.settings.symmetry,
-        deadlock=one.settings.deadlock,
-        time_limit=deadline.check(),
-        once=True,
-    ).ended()
-    deadline.check()
+
+    def search(names: Sequence[str]) -> CheckResult:
+        found = explore_compiled(
+            instance,
+            workers=1,
+            properties=names,
+            symmetry=one.settings.symmetry,
+            deadlock=one.settings.deadlock,
+            time_limit=deadline.check(),
+            once=True,
+        ).ended()
+        deadline.check()
+        return found
+
+    # A witness that the entry does not demand counts too, if the spec itself reaches it.
+    unlisted = [name for name in one.claims if name not in claims]
+    result = search([*claims, *unlisted])
+    reached = [name for name in unlisted if name in result.witnesses]
+    claims += reached
+    if reached != unlisted:
+        result = search(claims)
     if result.verdict is not Verdict.HOLDS:
         raise _failed(one, result)
     return _baseline(one, instance, claims, result)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate import api
 from quorate.api.catalog import registry
 from quorate.api.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.api.catalog.survivors import score
@@ -183,3 +184,32 @@ def test_a_core_is_judged_with_its_layers_but_not_with_a_core_that_is_built_on_i
     judged = [name for _, name in code_mutation.together(registry.find("raft"), "raft")]
     assert "raft-prevote" in judged
     assert "chubby" not in judged
+
+
+SWITCH = """
+from quorate.language import Spec, action, parameter, witness
+
+class Switch(Spec):
+    broken: bool = parameter(False)
+    on: bool = False
+
+    @action
+    def press(self) -> None:
+        self.on = True
+
+    @witness
+    def lit(self) -> bool:
+        return self.on
+
+    @witness
+    def works(self) -> bool:
+        return not self.broken
+"""
+
+
+@pytest.mark.parametrize("broken", [False, True])
+def test_a_reached_witness_notices_mutants_without_being_listed(tmp_path: Path, broken: bool):
+    file = tmp_path / f"switch_{broken}.py"
+    file.write_text(SWITCH)
+    result = api.mutate(file, parameters={"broken": broken})
+    assert [mutant.noticed for mutant in result.evidence.mutants] == [("witness lit",)]
