@@ -16,7 +16,7 @@ from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Action, Property, PropertyKind
 from quorate.language.ir.types import Type
-from quorate.language.outline import inspector_of, judges_start, semantics_of
+from quorate.language.outline import SpecOutline, inspector_of, judges_start, semantics_of
 from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
@@ -222,6 +222,9 @@ class _UntypedMatcher(_TraceMatcher):
     def __init__(self, foreign: ForeignTrace, instance: Instance) -> None:
         super().__init__(foreign, instance)
         self.semantics = semantics_of(instance.ir, instance.universe, bounded=False)
+        added = instance.ir.added_variables if isinstance(instance.ir, SpecOutline) else ()
+        self.declared = tuple(name for name in self.names if name not in added)
+        """The variables that another tool knows. Those that Quorate adds come after them."""
 
     @cached_property
     def ambiguities(self) -> Ambiguities:
@@ -237,11 +240,11 @@ class _UntypedMatcher(_TraceMatcher):
         ends = list(self.semantics.initial_states())
         for index, given in enumerate(self.foreign.states):
             where = f"{self.foreign.path}: state {index}"
-            if missing := [name for name in self.names if name not in given]:
+            if missing := [name for name in self.declared if name not in given]:
                 raise TraceError(
                     f"{where}: no value for {missing[0]} (there are: {', '.join(given)})"
                 )
-            items = [given[name] for name in self.names]
+            items = [given[name] for name in self.declared]
             options = [end for end in ends if not isinstance(end, Trap)]
             fitting = [end for end in dict.fromkeys(options) if all(map(stands_for, items, end))]
             if not fitting:
@@ -256,7 +259,7 @@ class _UntypedMatcher(_TraceMatcher):
         literal = [state for state in fitting if all(map(is_literal, items, state))]
         taken, *rivals = literal or fitting
         for rival in rivals[:1]:
-            for name, item, ours, other in zip(self.names, items, taken, rival, strict=True):
+            for name, item, ours, other in zip(self.declared, items, taken, rival, strict=False):
                 if ours != other:
                     reading = f"as {show(ours)}, but may be {show(other)}"
                     self.ambiguities.note(item, reading, f"{where}, {name}")
@@ -267,6 +270,8 @@ class _UntypedMatcher(_TraceMatcher):
         for at, item in enumerate(items):
             known = (state[at] for state in options if stands_for(item, state[at]))
             yield next(known, _Unrecognised(item))
+        if options:
+            yield from options[0][len(items) :]
 
 
 class _Unrecognised:

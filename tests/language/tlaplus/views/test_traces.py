@@ -188,3 +188,20 @@ def test_the_output_of_tlc_is_imported() -> None:
     Path("tlc.out").write_text(_PRINTED.replace('"in"', '"out"'))
     with pytest.raises(UsageError, match=r"nearest is Take\(bob\), after which\s+log is"):
         api.import_trace("tlc.out", model)
+
+
+def test_a_trace_of_tlc_needs_no_value_for_the_level() -> None:
+    Path("Deep.tla").write_text(
+        "---- MODULE Deep ----\nEXTENDS Naturals, TLC\nVARIABLE x\nInit == x = 0\n"
+        "Next == x' \\in {x, x + 1}\n"
+        'Shallow == TLCGet("level") < 3\n====\n'
+    )
+    Path("Deep.cfg").write_text("INIT Init NEXT Next INVARIANT Shallow")
+    output = "".join(f"State {at}: <Next>\nx = {x}\n\n" for at, x in enumerate([0, 0, 1], 1))
+    Path("tlc.out").write_text(output)
+    result = api.import_trace("tlc.out", "Deep.tla")
+    assert result.evidence.trace.meta.property == "Shallow"
+    assert not result.doubts
+    Path("tlc.out").write_text(output.replace("x = 1", "x = 5"))
+    with pytest.raises(UsageError, match=r"after which\s+x is 0, not 5$"):
+        api.import_trace("tlc.out", "Deep.tla")
