@@ -329,6 +329,9 @@ def _found(config: pytest.Config, name: T) -> T | str:
         return name
     if name.endswith((".toml", ".tla")):
         return str(from_root(config, name))
+    if name.endswith(".py"):  # One that only the current folder has is found too.
+        rooted = from_root(config, name)
+        return str(rooted) if rooted.is_file() else name
     place, _, member = name.rpartition(":")
     is_file = place.endswith(".py") or (place.endswith(".tla") and not member.isidentifier())
     return f"{from_root(config, place)}:{member}" if is_file else name

@@ -184,3 +184,18 @@ def test_a_marker_that_means_no_instance(project: pytest.Pytester, marker: str, 
     result.assert_outcomes(errors=1)
     result.stdout.fnmatch_lines([told])
     assert "plugin.py" not in result.stdout.str()
+
+
+def test_a_file_without_its_class_is_found_from_the_root(project: pytest.Pytester) -> None:
+    project.makepyfile(**{"specs/only": "from lock import Lock\nclass Only(Lock): ..."})
+    project.makepyfile(
+        """
+        import pytest
+
+        @pytest.mark.parametrize("file", ["specs/only.py", "only.py"])
+        def test_it(check_spec, monkeypatch, file):
+            monkeypatch.chdir("specs")
+            check_spec(file)
+        """
+    )
+    project.runpytest_inprocess().assert_outcomes(passed=2)
