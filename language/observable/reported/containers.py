@@ -386,6 +386,10 @@ class RecordDecoder(CachingDecoder):
         for name in self.form.split(report.get("value") if is_named else report)[1]:
             advice = suggestion(str(name), self.fields)
             raise self.wrong(report, advice or f"there is no field {name!r}")
+        if is_object and not is_library and self.cls is not tuple:
+            lacking = next(name for name in self.fields if not hasattr(report, str(name)))
+            advice = f"it has no attribute {lacking!r}, so report a dict with the expected fields"
+            raise self.wrong(report, advice)
         raise self.wrong(report)
 
     def _live(self, value: Value, *, private: bool) -> Any:

@@ -62,6 +62,7 @@ def test_all_forms_of_a_value_give_one_share(variable, forms):
         ({"log": [A, ["1", 0]]}, "server1 reports a wrong `log[1].term`: expected an integer, fo"),
         ({"log": [{"trem": 1}]}, "did you mean 'term'?"),
         ({"log": [{"value": 1}]}, "it lacks the field 'term'"),
+        ({"log": [SimpleNamespace(term=1, command=2)]}, "no attribute 'value', so report a dict"),
         ({"log": [[1, object()]]}, "expected plain data"),
         ({"log": "abc"}, "expected a list, found 'abc'"),
         ({"log": Compacted(-1, [])}, "`log.dropped`"),
