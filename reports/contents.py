@@ -10,7 +10,7 @@ from functools import cached_property
 from quorate.checkers.code.conformance.tested_guards import TestedGuard
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.review.result import ReviewResult
-from quorate.support.omissions import Omission, OmissionKind, sentences, within
+from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences, within
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
@@ -23,6 +23,7 @@ from .judged import CiVerdict, JobResult, PropertySource
 from .listing import CoverageListing
 from .measures import MarkovReport
 from .pictures.design import DesignPictures
+from .summaries import NodeSummary, NodeVerdict
 
 GOOD = ("holds", "reached")
 NOT_CHECKED = "not checked"
@@ -104,6 +105,43 @@ class ConformanceRow:
     def key(self) -> str:
         """The name of the row among those of its protocol."""
         return f"{self.implementation}/{self.replayed}" if self.replayed else self.implementation
+
+
+@dataclass(frozen=True)
+class NodeClaims:
+    """The verdicts of a campaign on free nodes, claim by claim."""
+
+    test: NodeSummary
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The claims that were judged, including those that exist only for running code."""
+        coverage = self.test.result.coverage
+        return (*coverage.judged, *coverage.judged_in_part)
+
+    @property
+    def limits(self) -> list[str]:
+        """The things that the campaign has not checked."""
+        return [str(limit) for limit in limits_among(self.test.omissions)]
+
+    def verdict(self, claim: str) -> tuple[str, str]:
+        """A word for a claim, and its scope or reason."""
+        coverage = self.test.result.coverage
+        if any(failure.name == claim for failure in self.test.failures):
+            return "violated", ""
+        if claim in coverage.reached:
+            return "reached", ""
+        if claim in coverage.unreached:
+            return "inconclusive", "no run has reached it"
+        if claim in coverage.judged_in_part:
+            return "inconclusive", "only a part was judged"
+        if claim in coverage.of_the_design:
+            return NOT_CHECKED, "no finite run decides it"
+        if claim not in coverage.judged:
+            return NOT_CHECKED, ""
+        if self.test.verdict is NodeVerdict.PASSED:
+            return "passed", "in the runs that were tried"
+        return "inconclusive", "not broken, but the campaign has not passed"
 
 
 @dataclass(frozen=True)
@@ -218,6 +256,15 @@ class ProtocolReport:
     def clean(self) -> tuple[ReportedInstance, ...]:
         """The instances with no expected or actual violation."""
         return tuple(one for one in self.cases if not one.is_broken)
+
+    @property
+    def only_nodes(self) -> dict[str, NodeClaims]:
+        """The campaigns on free nodes by implementation, if the design has no instance."""
+        return {
+            job.implementation: NodeClaims(job.evidence)
+            for job in self.judged
+            if isinstance(job.evidence, NodeSummary) and not (self.cases or job.readings)
+        }
 
     @property
     def unchecked(self) -> list[JobResult]:

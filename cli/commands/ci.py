@@ -281,10 +281,14 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         own = [job for job in instances(judged) if job.model == model]
         good = all(job.ci_verdict is CiVerdict.EXPECTED for job in own)
         line = Text(f"{model:<{width}}  ")
-        line.append(tally(own), style="green" if good else "red")
         tested = [job for job in code if job.model == model]
-        for at, job in enumerate(tested):
-            line.append(f"{';' if at else ','} {job.summary}", style=_COLOURS[job.ci_verdict])
+        separator = ""
+        if own or not any(job.nodes for job in tested):  # Free nodes need no instances.
+            line.append(tally(own), style="green" if good else "red")
+            separator = ", "
+        for job in tested:
+            line.append(f"{separator}{job.summary}", style=_COLOURS[job.ci_verdict])
+            separator = "; "
         yield line
         for job in tested:
             yield from (Text(f"  {job.name}: {remark}", style="dim") for remark in job.remarks)
