@@ -10,9 +10,11 @@ from pathlib import Path
 from quorate.checkers.code.nodes.repeating import states_of
 from quorate.checkers.code.nodes.results import FailureKind, NodeFailure
 from quorate.checkers.code.nodes.tester import NodeTester
+from quorate.harness.nodes.plain import PlainSystem
 from quorate.reports.summaries import NodeFailureSummary
 from quorate.support.errors import UsageError, abridged
 from quorate.support.escaping import plain
+from quorate.support.files import from_here
 from quorate.support.version import VERSION
 from quorate.traces.itf.document import document_of
 from quorate.traces.itf.files import render_json, write_atomically
@@ -29,6 +31,7 @@ from .drawing import drawn, values_read
 from .files import SavedFailure, encode_failure
 
 _LONGEST = 200  # characters of a panic's first line
+_MOST_FUNCTIONS = 6
 
 
 def summarised(
@@ -131,3 +134,21 @@ def _details(
         yield f"the code was told to switch on: {', '.join(plan.flaws)}"
     if failure.steered_by:
         yield f"found in run {failure.found_in_run:,}, steered by {failure.steered_by}"
+    if places := _last_places(failure, tester):
+        yield f"the last step ran {', '.join(places)}"
+
+
+def _last_places(failure: NodeFailure, tester: NodeTester) -> list[str]:
+    """The functions of the step that has broken a claim, each with its first and last line."""
+    # A claim that has a text was overdue, which no single step is to blame for.
+    is_of_a_step = failure.kind is FailureKind.CLAIM and not failure.text
+    if not (is_of_a_step and failure.repeats and isinstance(tester.system, PlainSystem)):
+        return []
+    ran = tester.system.last_lines(tester.setup(failure.schedule.seed), failure.history)
+    places = []
+    for code, lines in ran.items():
+        span = f"{min(lines)}-{max(lines)}" if len(lines) > 1 else f"{min(lines)}"
+        places.append(f"{from_here(code.co_filename)}:{span} ({code.co_name})")
+    if rest := places[_MOST_FUNCTIONS:]:
+        places[_MOST_FUNCTIONS:] = [f"and {len(rest)} more"]
+    return places

@@ -122,15 +122,19 @@ class NodeTester:
         """A run whose nodes have just started."""
         return self._opened(seed, self._see, self.world.timeout / _DELAYS_IN_A_TIMEOUT)
 
-    @contextmanager
-    def _opened(self, seed: int, watch: Watch, longest_delay: float) -> Iterator[NodeRun]:
-        setup = ClusterSetup(
+    def setup(self, seed: int) -> ClusterSetup:
+        """All that the cluster of a run depends on."""
+        return ClusterSetup(
             nodes=tuple(self.layout.hosts),
             parameters=stored(self.instance.parameters),
             flaws=self.flaws,
             seed=seed,
             options=self.options,
         )
+
+    @contextmanager
+    def _opened(self, seed: int, watch: Watch, longest_delay: float) -> Iterator[NodeRun]:
+        setup = self.setup(seed)
         self.monitor.begin()
         self._half_done.begin()
         with closing(self.system.open(setup)) as cluster:

@@ -30,6 +30,11 @@ properties = ["grows"]
 expected = "violated"
 violates = "grows"
 """
+USURPER = """
+class Usurper(Server):
+    def state(self):
+        return super().state() | {"role": "leader", "current_term": 1}
+"""
 ATTACHED = '[model]\nname = "mine"\nextends = "raft"\n'
 
 
@@ -141,3 +146,36 @@ def test_the_report_shows_the_run_of_the_code_for_a_failed_replay(project):
     assert 'href="#tally/code/overwrites/expires">See it step by step' in page
     assert page.count('id="tally/code/overwrites/expires"') == 1
     assert 'data-truth=""' not in page  # The stepper would show no state for such a row.
+
+
+def test_a_broken_claim_names_the_code_of_the_last_step(project):
+    extend_manifest(entry("Overwrites"))
+    tracer = sys.gettrace()
+    (job,) = (job for job in api.ci().evidence if job.implementation)
+    lines = ["", *map(str.strip, Path("glue.py").read_text().splitlines())]
+    call = lines.index("self.keep(-1)")
+    write = lines.index("self.count = count")
+    places = f"glue.py:{call} (receive), glue.py:{write}-{write + 1} (keep)"
+    assert f"the last step ran {places}" in job.details
+    assert sys.gettrace() is tracer
+
+
+@pytest.mark.parametrize(
+    ("code", "verdicts"),
+    [
+        ("plain", {"ElectionSafety": "✓ passed", "NextAboveMatch": "not checked"}),
+        ("Usurper", {"ElectionSafety": "violated", "LogTermsMonotonic": "inconclusive"}),
+    ],
+)
+def test_without_instances_the_claims_have_the_verdicts_on_the_code(project, code, verdicts):
+    own = Path(__file__).parents[2] / "judging" / "own-raft"
+    Path("glue.py").write_text((own / "nodes.py").read_text() + USURPER)
+    shutil.copy(own / "peer.py", ".")
+    Path("manifest.toml").write_text(f"{ATTACHED}[nodes]\nruns = 2\n{entry(code)}")
+    page = api.report(out=None, trials=0).page()
+    table = page.partition("Verdict on the code")[2].partition("</table>")[0]
+    for claim, verdict in verdicts.items():
+        assert verdict in table.partition(f"<code>{claim}</code>")[2].partition("<tr>")[0]
+    assert "the design itself" in page
+    assert "Every instance has" not in page
+    assert f"mine  {code.lower()} " in project("ci").out
