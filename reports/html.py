@@ -224,7 +224,7 @@ def _first_sentence(text: str) -> str:
 
 def _body(definition: str) -> str:
     """The statements of a function, or the expression that it returns. A formula stays whole."""
-    if ":\n" not in definition:
+    if not re.search(r"^def \w+\(.*:\n", definition, re.MULTILINE):
         return definition
     return textwrap.dedent(definition.partition(":\n")[2]).removeprefix("return ")
 

@@ -6,6 +6,7 @@ import re
 
 from quorate.language.instance import Instance
 from quorate.language.tlaplus.inspection.texts import (
+    block_at,
     comment_on,
     opening_comment,
     source_lines,
@@ -34,7 +35,7 @@ def module_texts(instance: ModuleInstance) -> SpecTexts:
     """The claims, the assumptions and the files of a module."""
     module = instance.specification.module
     defined = {claim.name: claim for claim in module.invariants + module.properties}
-    texts = {name: text_at(claim.body.span) for name, claim in defined.items()}
+    texts = {name: block_at(claim.body.span) for name, claim in defined.items()}
     comments = {name: _as_prose(comment_on(claim.span)) for name, claim in defined.items()}
     claims = instance.specification.claims
     roots = (file for file in module.files if file.name == f"{module.name}.tla")

@@ -32,15 +32,25 @@ def source_lines(file: str) -> list[str]:
         return []
 
 
-def text_at(span: SourceSpan) -> str:
-    """A piece of a module on one line, without its comments."""
+def block_at(span: SourceSpan) -> str:
+    """A piece of a module without its comments. It keeps the columns, which nest its lists."""
     piece = source_lines(span.file)[span.line - 1 : span.end_line]
     if not piece:
         return ""
     piece[-1] = piece[-1][: span.end_column - 1]
-    piece[0] = piece[0][span.column - 1 :]
-    code = _STRING_OR_COMMENT.sub(lambda found: found[1] or " ", "\n".join(piece))
-    return " ".join(code.split())
+    piece[0] = _blanked(piece[0][: span.column - 1]) + piece[0][span.column - 1 :]
+    code = _STRING_OR_COMMENT.sub(lambda found: found[1] or _blanked(found[0]), "\n".join(piece))
+    lines = (line.rstrip() for line in code.expandtabs().split("\n"))
+    return textwrap.dedent("\n".join(filter(None, lines)))
+
+
+def _blanked(text: str) -> str:
+    return re.sub(r"\S", " ", text)
+
+
+def text_at(span: SourceSpan) -> str:
+    """A piece of a module on one line, without its comments."""
+    return " ".join(block_at(span).split())
 
 
 def quoted(span: SourceSpan) -> str:
