@@ -328,7 +328,7 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         answer=_answer(judged, test.verdict.value),
         edges=result.edges,
         driven=result.driven,
-        notes=(*notes, *result.remarks),
+        notes=(*notes, *(f"not checked: {remark}" for remark in result.remarks)),
         tried=result.tried,
         shown=shown,
         overlapped=bool(overlaps and overlaps.cases),
