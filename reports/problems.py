@@ -24,6 +24,12 @@ OPEN = "open"
 KNOWN = "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
 
+PROVISOS = {
+    OmissionKind.CONSTRAINT: "as far as a constraint let the search go",
+    OmissionKind.TRUSTED_SYMMETRY: "if its SYMMETRY is sound",
+    OmissionKind.TRUSTED_VIEW: "if its VIEW is sound",
+}
+"""The settings that can hide reachable states from a search, with their clause in a verdict."""
 _NODES_PASS = "code satisfies the claims that were judged, in every run that was tried"
 _EMPTY = {
     FindingKind.TYPES: "it is true whatever the design does",
@@ -108,9 +114,8 @@ def _in_instances(claims: Sequence[PropertyRow]) -> str:
     is_partial = any(len(claim.unflawed) < count for claim in claims)
     where = ", each in at least one of" if is_partial else " in"
     told = f"{counted(len(claims), 'claim')}{where} {counted(count, 'small instance')}"
-    if any(limit.kind is OmissionKind.CONSTRAINT for job in cases for limit in job.omissions):
-        return f"{told}, as far as a constraint let the search go"
-    return told
+    kinds = {limit.kind for job in cases for limit in job.omissions}
+    return ", ".join([told, *(clause for kind, clause in PROVISOS.items() if kind in kinds)])
 
 
 def _code_clause(protocols: Sequence[ProtocolReport]) -> str:

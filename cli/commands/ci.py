@@ -21,6 +21,7 @@ from quorate.api.judging.project import CiShard
 from quorate.api.results import Result
 from quorate.api.running.pitfalls import PITFALLS
 from quorate.api.running.replay import load
+from quorate.checkers.result import Verdict
 from quorate.reports.annotations import in_github, without_commands, workflow_commands
 from quorate.reports.changes import promise_sentences
 from quorate.reports.contents import ChangeReview
@@ -30,6 +31,7 @@ from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.junit import junit
 from quorate.reports.markdown import markdown, tally
+from quorate.reports.problems import PROVISOS
 from quorate.reports.sarif import sarif
 from quorate.reports.summaries import NodeSummary
 from quorate.support.errors import UsageError
@@ -290,10 +292,19 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
             line.append(f"{separator}{job.summary}", style=_COLOURS[job.ci_verdict])
             separator = "; "
         yield line
+        yield from _provisos(own)
         for job in tested:
             yield from (Text(f"  {job.name}: {remark}", style="dim") for remark in job.remarks)
     if len(shown) < len(models):
         yield from more(f"all {len(models)} models")
+
+
+def _provisos(judged: Sequence[JobResult]) -> Iterator[Text]:
+    """A line for the settings that may have hidden states from the searches that hold."""
+    holding = (job for job in judged if job.verdict is Verdict.HOLDS)
+    limits = (str(limit) for job in holding for limit in job.omissions if limit.kind in PROVISOS)
+    if told := "; ".join(dict.fromkeys(limits)):
+        yield Text(f"  not checked: {told}", style="dim")
 
 
 def _tell_github(judged: Sequence[JobResult], review: ChangeReview | None, stream: IO[str]) -> None:

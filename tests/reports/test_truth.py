@@ -39,6 +39,10 @@ Rash == Climb \/ Fall
 Low == at = "ground"
 Safe == at # "cellar"
 Indoors == at # "street"
+Nested == /\ \A x \in {1}: \* a comment
+               \/ Low
+               \/ Safe
+          /\ Indoors
 ====
 """
 CAREFUL = "NEXT Climb INVARIANT Safe CONSTANT Rotten = 0"
@@ -96,7 +100,22 @@ def test_the_code_of_one_design_does_not_stand_for_that_of_another() -> None:
 
 
 def test_a_design_that_was_not_searched_is_not_said_to_have_no_faults() -> None:
-    assert "No faults happen" not in render(contents(judged_design()))
+    assert "no search that lists them" in render(contents(judged_design()))
+
+
+def test_a_formula_keeps_the_columns_that_nest_its_lists() -> None:
+    page = stairs(f"{CAREFUL} INVARIANT Nested").page()
+    formula = "/\\ \\A x \\in {1}:\n     \\/ Low\n     \\/ Safe\n/\\ Indoors"
+    assert f"<pre>{formula}</pre>" in page
+
+
+def test_a_pass_names_the_view_and_the_constraint_on_which_it_rests(quorate) -> None:
+    result = stairs(f"{CAREFUL} VIEW Indoors", f"{CAREFUL} CONSTRAINT Low")
+    assert "let the search go, if its VIEW is sound" in result.covered
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["manifest.toml"]')
+    told = " ".join(quorate("ci", "--workers", 1).out.split())
+    assert "the assumption that VIEW Indoors is sound" in told
+    assert "the steps from states outside the constraint" in told
 
 
 SWITCH = """
