@@ -12,6 +12,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import Node, State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff
+from quorate.traces.display.changes import change_texts
 from quorate.traces.display.edits import edits
 from quorate.traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text
 from quorate.traces.display.glossary import ANY_STEP, RECEIVERS
@@ -276,16 +277,20 @@ def _changes(trace: Trace, index: int, machines: Sequence[StateMachine]) -> tupl
     for name in trace.variables:
         if name in drawn or before[name] == after[name]:
             continue
-        if text := _assignment(list(edits(before[name], after[name], name))):
+        if text := _short_change(list(edits(before[name], after[name], name))):
             told.append(f"`{text}`")
         else:
             others.append(f"`{name}`")
     return (*told, f"changes {', '.join(others)}") if others else tuple(told)
 
 
-def _assignment(changes: Sequence[FieldDiff]) -> str:
-    """The text of a single, short change of a value; empty for others."""
-    if len(changes) != 1 or changes[0].elements or len(changes[0].right) != 1:
-        return ""
-    text = f"{changes[0].field} = {changes[0].right[0]}"
+def _short_change(changes: Sequence[FieldDiff]) -> str:
+    """The text of a single, short change of a value or a collection; empty for others."""
+    match changes:
+        case [change] if change.elements:
+            text = f"{change.field} {', '.join(map(str, change_texts(change)))}"
+        case [change] if len(change.right) == 1:
+            text = f"{change.field} = {change.right[0]}"
+        case _:
+            return ""
     return text if len(text) <= _LABEL else ""

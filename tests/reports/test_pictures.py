@@ -335,6 +335,16 @@ def module(folder: Path, body: str, cfg: str = "") -> str:
     return project(folder, "M.tla", text, "M.tla", 'cfg = "M.cfg"')
 
 
+def test_a_step_says_what_a_set_gains(tmp_path: Path) -> None:
+    body = r"""VARIABLE seen
+Init == seen = {}
+See == seen = {} /\ seen' = {1}
+Swap == seen = {1} /\ seen' = {2}
+Next == See \/ Swap"""
+    rows = pictured(module(tmp_path, body)).pictures.run.rows
+    assert [row.changes for row in rows] == [("`seen gains 1`",), ("`seen loses 1, gains 2`",)]
+
+
 def test_a_run_takes_no_step_that_the_action_constraint_forbids(tmp_path: Path) -> None:
     body = r"""VARIABLES n, done
 Init == n = 0 /\ done = FALSE
