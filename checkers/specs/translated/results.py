@@ -16,7 +16,15 @@ from quorate.support.omissions import OmissionKind
 from quorate.traces.trace import OF_RUNS, Trace
 
 from ...errors import InternalDisagreement
-from ...result import CheckResult, PropertyVerdict, Verdict, Violation, conclusion, remark_lines
+from ...result import (
+    NOTHING_CLAIMED,
+    CheckResult,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+    conclusion,
+    remark_lines,
+)
 from ..confirmation import ReferenceRun, TraceConfirmer
 from ..cpython.search import CPythonStateSearch, PythonSearchLimits
 from ..second_opinion.plain_search import search_under_cpython
@@ -207,8 +215,10 @@ def left_open(result: CheckResult, names: Sequence[str], why: str) -> CheckResul
     """The result with further claims, which were not judged."""
     undecided = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
     result = replace(result, properties={**result.properties, **undecided})
-    if not names or result.verdict is not Verdict.HOLDS:
+    if not names:
         return result
+    if result.verdict is not Verdict.HOLDS:
+        return replace(result, reason=result.reason.removesuffix(f"; {NOTHING_CLAIMED}"))
     verdict, reason = conclusion((), *remark_lines((name, why) for name in names))
     return replace(result, verdict=verdict, reason=reason, open_for=tuple(names))
 

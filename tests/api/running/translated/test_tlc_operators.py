@@ -63,6 +63,14 @@ def subjects(ran):
     return str(ran.json["not_checked"]) + str(ran.json["doubts"])
 
 
+def test_a_claim_that_random_runs_cannot_judge_is_still_a_claim(check):
+    body = RING + "Spec == Init /\\ [][Next]_x /\\ WF_x(Next)\nGoal == <>(x = 9)"
+    ran = check(body, "SPECIFICATION Spec PROPERTY Goal", "--engine", "swarm", "--runs", "10")
+    assert ran.status == 3
+    assert "cannot judge: Goal" in ran.out
+    assert "nothing was claimed" not in " ".join(ran.out.split())
+
+
 @pytest.mark.parametrize("name", ACCEPTING)
 def test_a_log_is_accepted_or_its_false_conjunct_is_shown(quorate, check, name):
     cfg = f"SPECIFICATION Spec CHECK_DEADLOCK FALSE {ACCEPTING[name]}"
