@@ -57,7 +57,7 @@ class InstanceChooser:
     def listed(self, against: str, flaws: Sequence[str], *, single: bool) -> list[ChosenInstance]:
         """The instances for an implementation, smallest first. See docs/reference/campaign.md.
 
-        With `single`, only that of `small_instance`.
+        With `single`, only one: that of `small_instance` if it suits the code, or the smallest.
         """
         code = _entry(self.model, against)
         if code.instance in self._of_other_configurations():  # The user has chosen ours.
@@ -67,10 +67,10 @@ class InstanceChooser:
             name = code.instance or None  # of the model that the manifest extends
             settings = resolve_settings(self.model, instance=name, set_=given, flaws=flaws)
             return [self.given(settings)]
-        if single:
-            code = ImplementationEntry(
-                code.name, instance=small_instance(self.model, against) or ""
-            )
+        if single and not (code.instance or code.parameters):
+            usual = small_instance(self.model, against)
+            if usual and not self.model.instance(usual).violates:
+                code = replace(code, instance=usual)
         candidates = self._candidates(code, flaws)
         names = [*map(_name, candidates), *self._of_other_configurations()]
         self.omissions = {name: OmissionKind.UNDRIVEN_INSTANCE.of(name) for name in names}
@@ -85,6 +85,8 @@ class InstanceChooser:
         else:
             found = self._smallest(candidates)
         found.sort(key=lambda chosen: (chosen.explored.graph.edges, chosen.explored.name))
+        if single:
+            del found[1:]
         for chosen in found:
             del self.omissions[chosen.explored.name]
         return found

@@ -137,6 +137,22 @@ def test_the_instances_are_chosen_by_their_size(quorate, names, entry, words, dr
     assert set(said(found, "undriven_instance")) == left_out
 
 
+@pytest.mark.parametrize("named", ["", 'instance = "many"'])
+def test_one_instance_to_cover_has_the_parameters_of_the_code(quorate, named):
+    put("many", "clearing", entry=f"parameters = {{ max_items = 1 }}\n{named}", store=KEEPS_ONE)
+    found = conform(quorate, "--cover", "edges")
+    assert (found["verdict"], [one["name"] for one in found["instances"]]) == ("conforms", ["many"])
+
+
+def test_one_instance_to_cover_is_expected_to_hold(quorate):
+    put("many", "clearing", store=KEEPS_ONE)
+    write(Path(), "shelf.py", SHELF.replace("items >= 0", "items <= 1"))
+    manifest = Path("manifest.toml")
+    failing = '"many"\nexpected = "violated"\nviolates = "sane"'
+    manifest.write_text(manifest.read_text().replace('"many"', failing))
+    assert conform(quorate, "--cover", "edges")["verdict"] == "conforms"
+
+
 @pytest.mark.parametrize("names", [("many", "clearing"), *when_deep(("clearing", "many"))])
 def test_an_action_of_another_instance_is_tested(quorate, names):
     put(*names, store=WRONG_CLEAR)
