@@ -72,8 +72,7 @@ class NodeDomains:
             if isinstance(value, Mapping | TlaSequence)
         }
         universe = instance.universe
-        if universe.of_python:
-            self._of_variable |= _declared_keys(instance)
+        self._by_type = _declared_keys(instance) if universe.of_python else {}
         ranges = {nodes_of(x.name) for action in instance.ir.actions for x in action.parameters}
         self._plain_nodes = frozenset[Value]().union(*ranges)
         self._declared: list[Iterable[Value]] = [
@@ -93,8 +92,12 @@ class NodeDomains:
         return Actor(name, self._peers[name], where, self._plain_nodes, self._possible)
 
     def has_entry(self, variable: str, name: str) -> bool:
-        """True if a variable has a value for a node from the start, or may by its type."""
+        """True if a variable has a value for a node from the start."""
         return _names(name, self._of_variable.get(variable, ()))
+
+    def may_have_entry(self, variable: str, name: str) -> bool:
+        """True if the type of a variable allows a value for a node."""
+        return _names(name, self._by_type.get(variable, ()))
 
 
 def _declared_keys(instance: Instance) -> dict[str, frozenset[Value]]:

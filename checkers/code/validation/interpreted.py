@@ -109,13 +109,14 @@ class InterpretedSearch(LogMatchSearch):
             target = step.target
             if isinstance(target, Trap) or not event.admits(target):
                 continue
-            if self._adds_again(event, state, step.label):
+            if self._adds_again(event, state, step.label, target):
                 yield target
 
-    def _adds_again(self, event: LogEvent, state: State, label: Label) -> bool:
+    def _adds_again(self, event: LogEvent, state: State, label: Label, target: State) -> bool:
         """False if the step, taken without the elements that were logged as added, lacks them."""
         for told, pattern in event.untyped_additions:
-            fewer = without_added(pattern.item, told.value(state))
+            reading = pattern.reading_for(told.value(target)) if pattern.node else None
+            fewer = without_added((reading or pattern).item, told.value(state))
             if fewer == told.value(state):
                 continue
             semantics = self.steps.observable

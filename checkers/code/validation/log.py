@@ -451,10 +451,13 @@ class _UntypedEventReader(_EventReader):
         )
 
     def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:
+        pattern = self._pattern(item, name, f"{where}, {name}")
         if node and self._domains.has_entry(name, node):
-            item = OwnEntry({node: item})
+            pattern = replace(pattern, item=OwnEntry({node: item}))
+        elif node and self._domains.may_have_entry(name, node):
+            pattern = replace(pattern, node=node)
         position, _ = self._variables[name]
-        yield LoggedValue(name, position, (), self._pattern(item, name, f"{where}, {name}"))
+        yield LoggedValue(name, position, (), pattern)
 
 
 def _require_parameters(action: Action, given: Iterable[str], where: str) -> None:

@@ -6,7 +6,7 @@ import json
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.language.spellings import table
@@ -140,16 +140,29 @@ _UNHEARD = PatternMatcher(Ambiguities(TraceError))  # Nobody reads its notes.
 
 @dataclass(frozen=True, eq=False)
 class JsonPattern:
-    """A value as the log has it, in one of the forms of `patterns.py`."""
+    """A value as the log has it, in one of the forms of `patterns.py`.
+
+    With a `node`, the item is either a whole dict or that node's entry in it.
+    """
 
     item: Json
     matcher: PatternMatcher = _UNHEARD
     place: Place = NOWHERE
     where: str = ""
+    node: str = ""
 
     def admits(self, value: Value) -> bool:
         """True if the value matches the pattern."""
-        return self.matcher.stands_for(self.item, value, self.place, self.where)
+        return self.reading_for(value) is not None
+
+    def reading_for(self, value: Value) -> JsonPattern | None:
+        """The pattern without a `node` by which a value matches, if it does."""
+        if not self.node:
+            is_match = self.matcher.stands_for(self.item, value, self.place, self.where)
+            return self if is_match else None
+        whole = replace(self, node="")
+        entry = replace(whole, item=OwnEntry({self.node: self.item}))
+        return whole.reading_for(value) or entry.reading_for(value)
 
     def __str__(self) -> str:
         return json.dumps(self.item, default=repr)

@@ -175,3 +175,46 @@ def test_state_gives_the_own_entry_of_a_dict_that_begins_empty_under_cpython(
     write(Path(), "seen.ndjson", json.dumps(line))
     ran = quorate("validate", "seen.ndjson", "--model", "growing.py", "--set", "servers=2")
     assert ran.status == status, ran
+
+
+def status_after_two_sights(quorate: Quorate, spec: str, seen: object) -> int:
+    write(Path(), "growing.py", spec)
+    events = [
+        {"event": "see", "node": "server1"},
+        {"event": "see", "node": "server2", "state": {"seen": seen}},
+    ]
+    write(Path(), "seen.ndjson", "\n".join(map(json.dumps, events)))
+    return quorate("validate", "seen.ndjson", "--model", "growing.py", "--set", "servers=2").status
+
+
+@pytest.mark.parametrize(
+    ("seen", "status"),
+    [
+        ({"server1": 1, "server2": 1}, 0),
+        ({"#map": [["server1", 1], ["server2", 1]]}, 0),
+        ({"any_of": [{"server1": 2}, {"server1": 1, "server2": 1}]}, 0),
+        ({"server1": 2, "server2": 1}, 1),
+        ({"server1": 1, "server2": 2}, 1),
+        ({"server2": 1}, 0),
+        ({"server3": 1}, 1),
+        ([1, 1], 1),
+    ],
+)
+def test_state_may_also_give_the_whole_of_such_a_dict(
+    quorate: Quorate, seen: object, status: int
+) -> None:
+    assert status_after_two_sights(quorate, GROWING_DICT, seen) == status
+
+
+@pytest.mark.parametrize("is_whole", [False, True])
+@pytest.mark.parametrize(("added", "status"), [("server2", 0), ("server1", 1)])
+def test_an_addition_is_verified_in_the_entry_and_in_the_whole(
+    quorate: Quorate, is_whole: bool, added: str, status: int
+) -> None:
+    spec = GROWING_DICT.replace("Node, int", "Node, set[Node]").replace(
+        'self.seen[server] = eval("1")',
+        'for peer in self.servers: self.seen.setdefault(peer, eval("set()")).add(server)',
+    )
+    entry = {"adds": [added]}
+    seen = {"server1": entry, "server2": entry} if is_whole else entry
+    assert status_after_two_sights(quorate, spec, seen) == status
