@@ -1,8 +1,12 @@
 """The collections of the language: `Set`, `Map`, `Seq`, `Bag` and node sets.
 
 They behave as Python's own do, with three differences that make a step's meaning independent of
-the machine: iteration is in the canonical order and over a snapshot, stores are by value, and a
+the machine: unordered ones are iterated in the canonical order, stores are by value, and a
 collection in a state variable keeps to its declared bounds (`cpython/library.py`).
+
+A loop runs over a snapshot, except over a `Seq` that is not stored in a variable as one. That loop
+sees changes, as it would in a `list`, and the compiler leaves it to CPython if it goes on after
+a change.
 """
 
 from __future__ import annotations

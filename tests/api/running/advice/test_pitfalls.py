@@ -207,3 +207,24 @@ def test_review_calls_no_flaw_harmless_that_a_check_would_not(quorate):
         return bool(self.log)
     """)
     assert re.findall(r"(\w+) breaks nothing", quorate("review", spec).out) == ["idle"]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(("items", "rounds"), [("self.stored", 1), ("local", 3)])
+def test_only_a_stored_seq_gives_a_loop_a_snapshot(quorate, engine, items, rounds):
+    spec = write(f"""
+    stored: Seq[int] = [1]
+    rounds: int = 0
+    @action
+    def go(self) -> None:
+        require(self.rounds == 0)
+        local = Seq([1])
+        for _ in {items}:
+            self.rounds += 1
+            if len({items}) < 3:
+                {items}.append(1)
+    @invariant
+    def counted(self) -> bool:
+        return self.rounds in (0, {rounds})
+    """)
+    assert quorate("check", spec, "--engine", engine).status == 0
