@@ -25,6 +25,7 @@ from .code_claims import ClaimsInCode, claims_after
 from .instances import CORRECT
 from .replay import LoadedTrace, read, run, status_of, summarise
 
+_NOT_RUN = "the code was not run"
 _COUNTED = {
     Status.VIOLATED: "did not",
     Status.INCONCLUSIVE: "inconclusive",
@@ -60,13 +61,24 @@ class FinishedReplay:
         return f"{told}, {step_text(result.label)}" if result.label else told
 
     @property
+    def lacks_code(self) -> bool:
+        """True if only the spec has followed a saved failure of the code, which decides nothing."""
+        is_of_code = self.loaded.trace.meta.engine == "conform"
+        is_followed = self.result.outcome is Outcome.REPRODUCED and self.result.as_expected
+        return is_of_code and is_followed and self.against is None
+
+    @property
     def word(self) -> str:
         """The verdict on the code, or else the way in which the replay has ended."""
+        if self.lacks_code:
+            return _NOT_RUN
         return self.reading.headline if self.reading else self.ending
 
     @property
     def reason(self) -> str:
         """The words that continue `word`."""
+        if self.lacks_code:
+            return "this failure of it was replayed only on the spec"
         return self.reading.detail if self.reading else self.result.reason
 
 
@@ -152,7 +164,8 @@ def replay_result(
         reason = outcomes[0].reason
     else:
         word = _tally(done, len(outcomes), fixed=fixed)
-        reason = ""
+        lacks_code = any(outcome.word == _NOT_RUN for outcome in done)
+        reason = f"{_NOT_RUN}; to test it, add --against NAME" if lacks_code else ""
     return CommandResult(
         status=gravest([outcome.status for outcome in outcomes]),
         outcome=word,

@@ -179,7 +179,10 @@ def _advice(replayed: FinishedReplay) -> Iterator[Line]:
         yield "if you have changed the spec since this trace was saved, delete the trace"
     elif replayed.status is Status.VIOLATED and _passes_if_fixed(replayed):
         yield "exit status 1, because replay expects the mistake; with --fixed, this outcome passes"
-    if replayed.against is None and (names := " or ".join(replayed.loaded.model.adapters)):
+    names = " or ".join(replayed.loaded.model.adapters)
+    if replayed.lacks_code:
+        yield f"to see if the code still fails, add --against {names or 'NAME'}"
+    elif replayed.against is None and names:
         advice = f"only the spec has run; to run the code too, add --against {names}"
         yield Text(advice, style="dim")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,8 @@ import pytest
 from quorate.api.catalog import registry
 from quorate.api.catalog.settings import stored
 from quorate.api.running.instances import build
+from quorate.api.running.replay import load
+from quorate.checkers.code.conformance.result import campaign_meta
 from quorate.language.values.labels import Trap
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, MANIFEST, write
@@ -303,3 +306,19 @@ def test_a_flaw_that_acts_only_in_the_property_proves_nothing(
     ran = quorate("replay", "quorate-traces", "--against", "vote.py:Tally/correct")
     assert "proves nothing: the design without the flaw takes the same steps" in ran.out
     assert "has this mistake" not in ran.out
+
+
+@pytest.mark.parametrize("copies", [1, 2])
+def test_a_failure_of_the_code_says_first_that_the_code_was_not_run(
+    quorate: Quorate, stolen: Path, copies: int
+) -> None:
+    loaded = load(stolen)
+    meta = replace(campaign_meta(loaded.instance, ""), model=loaded.trace.meta.model)
+    instance = loaded.instance
+    itf.write(replace(loaded.trace, meta=meta), stolen, instance.ir, instance.universe)
+    ran = quorate("replay", *[stolen] * copies)
+    assert ran.status == 0
+    assert "the code was not run" in ran.out.splitlines()[0]
+    assert "--against" in ran.out
+    assert "no claim" not in ran.out
+    assert "not run" not in quorate("replay", *[stolen] * copies, "--against", "lock").out
