@@ -151,6 +151,8 @@ class NodeSystem(ABC):
 
     has_files = False
     """True if Quorate follows the nodes' files, so that the option `power_loss` has an effect."""
+    is_traceable = False
+    """True if the nodes are the user's Python in this process, whose lines can be followed."""
 
     @abstractmethod
     def options(self) -> Mapping[str, object]:

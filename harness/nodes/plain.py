@@ -4,18 +4,14 @@ from __future__ import annotations
 
 import inspect
 import random
-import sys
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from collections.abc import Callable, Mapping
 from itertools import count
 from traceback import walk_tb
-from types import CodeType, FrameType
 from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.suggestions import brief, unknown
 
-from ..user_errors import is_foreign
 from .base import (
     ClientRequest,
     FreeNode,
@@ -35,7 +31,6 @@ from .events import (
     NodeSystem,
     Outgoing,
     Reaction,
-    RecordedEvent,
 )
 from .hangs import CallOverdue, Watchdog, overdue
 from .output import NodeOutput
@@ -99,6 +94,8 @@ class PlainNode(FreeNode):
 class PlainSystem(NodeSystem):
     """The system of a subclass of `PlainNode`."""
 
+    is_traceable = True
+
     def __init__(self, node_class: type[PlainNode]) -> None:
         require_plain_methods(
             node_class, "start", "request", "state", "receive", "tick", "timeout", "disconnected"
@@ -112,20 +109,6 @@ class PlainSystem(NodeSystem):
     def open(self, setup: ClusterSetup) -> PlainCluster:
         """See `NodeSystem`."""
         return PlainCluster(self._node_class, setup)
-
-    def last_lines(
-        self, setup: ClusterSetup, history: Sequence[RecordedEvent]
-    ) -> Mapping[CodeType, set[int]]:
-        """Repeat a run, and return the lines that its last event runs; none if the run differs."""
-        with closing(_TracedCluster(self._node_class, setup, history[-1].event)) as cluster:
-            for event, before, _ in history:
-                try:
-                    now = cluster.handle(event)
-                except UsageError:
-                    return {}
-                if now.points != before.points or bool(now.panic) != bool(before.panic):
-                    return {}
-            return cluster.lines
 
 
 class PlainCluster:
@@ -219,31 +202,3 @@ class PlainCluster:
         """See `Cluster`."""
         self._watchdog.close()
         random.setstate(self._callers_random)
-
-
-class _TracedCluster(PlainCluster):
-    """Notes the user's `lines` that one event runs, by function and in the order of the calls."""
-
-    def __init__(self, node_class: type[PlainNode], setup: ClusterSetup, traced: NodeEvent) -> None:
-        super().__init__(node_class, setup)
-        self._traced = traced
-        self.lines: dict[CodeType, set[int]] = {}
-
-    def _call(self, event: NodeEvent) -> None:
-        if event is not self._traced:
-            super()._call(event)
-            return
-        outer = sys.gettrace()
-        sys.settrace(self._note)
-        try:
-            super()._call(event)
-        finally:
-            sys.settrace(outer)
-
-    def _note(self, frame: FrameType, event: str, _: object) -> Any:
-        code = frame.f_code
-        if not (code.co_name.isidentifier() and is_foreign(code.co_filename)):
-            return None
-        if event == "line" and self._is_up():
-            self.lines.setdefault(code, set()).add(frame.f_lineno)
-        return self._note

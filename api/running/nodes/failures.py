@@ -10,7 +10,7 @@ from pathlib import Path
 from quorate.checkers.code.nodes.repeating import states_of
 from quorate.checkers.code.nodes.results import FailureKind, NodeFailure
 from quorate.checkers.code.nodes.tester import NodeTester
-from quorate.harness.nodes.plain import PlainSystem
+from quorate.harness.nodes.last_lines import last_lines
 from quorate.reports.summaries import NodeFailureSummary
 from quorate.support.errors import UsageError, abridged
 from quorate.support.escaping import plain
@@ -133,7 +133,7 @@ def _details(
     if plan.flaws:
         yield f"the code was told to switch on: {', '.join(plan.flaws)}"
     if failure.steered_by:
-        yield f"found in run {failure.found_in_run:,}, steered by {failure.steered_by}"
+        yield f"found in run {failure.found_in_run:,}, guided by {failure.steered_by}"
     if places := _last_places(failure, tester):
         yield f"the last step ran {', '.join(places)}"
 
@@ -142,9 +142,9 @@ def _last_places(failure: NodeFailure, tester: NodeTester) -> list[str]:
     """The functions of the step that has broken a claim, each with its first and last line."""
     # A claim that has a text was overdue, which no single step is to blame for.
     is_of_a_step = failure.kind is FailureKind.CLAIM and not failure.text
-    if not (is_of_a_step and failure.repeats and isinstance(tester.system, PlainSystem)):
+    if not (is_of_a_step and failure.repeats):
         return []
-    ran = tester.system.last_lines(tester.setup(failure.schedule.seed), failure.history)
+    ran = last_lines(tester.system, tester.setup(failure.schedule.seed), failure.history)
     places = []
     for code, lines in ran.items():
         span = f"{min(lines)}-{max(lines)}" if len(lines) > 1 else f"{min(lines)}"

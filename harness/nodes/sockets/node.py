@@ -46,6 +46,7 @@ class SocketSystem(NodeSystem):
     """The system of a subclass of `SocketNode`. It intercepts from its first run until `close`."""
 
     has_files = True
+    is_traceable = True
 
     def __init__(self, node_class: type[SocketNode]) -> None:
         require_plain_methods(node_class, "state")
