@@ -54,11 +54,12 @@ class ImplementationResults:
         """The files that were tested."""
         return sorted({file for job in self.judged for file in job.tested.files})
 
-    @property
-    def remarks(self) -> tuple[str, ...]:
+    def remarks(self, *, names_claims: bool = False) -> tuple[str, ...]:
         """The lines that say what its campaign has not checked."""
+        if self.nodes and self.nodes.failures:
+            return ()
         if self.nodes:
-            return () if self.nodes.failures else self.nodes.remarks
+            return self.nodes.remarks if names_claims else self.nodes.brief_remarks
         remarks = self.campaign.result.remarks if self.campaign else ()
         return (f"not checked: {'; '.join(remarks)}",) if remarks else ()
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 from quorate.checkers.result import CheckResult, Violation
 from quorate.support.omissions import Omission, OmissionKind, limits_among
+from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.itf.untyped import as_trace
 from quorate.traces.statements import StatementRow
@@ -212,6 +213,10 @@ class NodeSummary:
     result: NodeResult
     failures: tuple[NodeFailureSummary, ...]
     omissions: tuple[Omission, ...]
+    sizes: tuple[int, ...] = ()
+    """The sizes of all clusters that have run. `hosts` are those of one of them."""
+    claim_texts: Mapping[str, str] = field(default_factory=dict)
+    """The sentences that explain the claims that were judged."""
 
     @property
     def seconds(self) -> float:
@@ -222,8 +227,22 @@ class NodeSummary:
     def remarks(self) -> tuple[str, ...]:
         """The lines on what was judged, and on the limits."""
         judged = ", ".join(self.result.coverage.judged) or "no claim"
-        limits = "; ".join(map(str, limits_among(self.omissions)))
-        return f"judged: {judged}", f"not checked: {limits}"
+        return f"judged: {judged}", self.not_checked
+
+    @property
+    def brief_remarks(self) -> tuple[str, ...]:
+        """Like `remarks`, with the number of the claims in place of their names."""
+        return f"judged: {counted(len(self.result.coverage.judged), 'claim')}", self.not_checked
+
+    @property
+    def not_checked(self) -> str:
+        """The line on the limits."""
+        return f"not checked: {'; '.join(map(str, limits_among(self.omissions)))}"
+
+    @property
+    def happened(self) -> list[str]:
+        """The kinds of events and faults with their numbers, the most frequent first."""
+        return [f"{count:,} {what}" for what, count in self.result.happened.most_common()]
 
     def explanation(self) -> Iterator[str]:
         """The details and values of the first failure, and a line for each other."""
@@ -232,6 +251,12 @@ class NodeSummary:
             yield from first.why.lines() if first.why else ()
         for other in self.failures[1:]:
             yield f"also: {other.headline}"
+
+
+def counted_nodes(sizes: tuple[int, ...]) -> str:
+    """The sizes of some clusters, such as "2 to 5 nodes"."""
+    largest = counted(max(sizes, default=0), "node")
+    return f"{min(sizes)} to {largest}" if len(sizes) > 1 else largest
 
 
 class FlawVerdict(VerdictEnum):

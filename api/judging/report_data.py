@@ -33,7 +33,7 @@ from quorate.reports.counterexample import CounterexampleView, counterexample, r
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.listing import CoverageListing, listing
-from quorate.reports.summaries import ConformanceSummary, NodeSummary
+from quorate.reports.summaries import ConformanceSummary, NodeSummary, counted_nodes
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind, bug_phrase, sentences
 from quorate.support.plurals import counted
@@ -341,6 +341,8 @@ def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
     """A campaign or a replay on free nodes, with the run of its first failure."""
     replayed = "" if judged.engine == ENGINE else judged.instance
     notes = [failure.headline for failure in test.failures] or [test.reason]
+    if test.happened:
+        notes.append(f"events and faults: {', '.join(test.happened)}")
     shown = None
     for first in test.failures[:1]:
         shown = run_of_nodes(first.trace, test.hosts, first.why)
@@ -348,7 +350,7 @@ def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
         shown = replace(shown, command=first.replay or "", reasons=reasons)
     return ConformanceRow(
         implementation=judged.implementation,
-        instance=replayed or counted(len(test.hosts), "node"),
+        instance=replayed or counted_nodes(test.sizes),
         answer=_answer(judged, test.verdict.value),
         edges=0,
         driven=0,

@@ -294,7 +294,8 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         yield line
         yield from _provisos(own)
         for job in tested:
-            yield from (Text(f"  {job.name}: {remark}", style="dim") for remark in job.remarks)
+            for remark in job.remarks(names_claims=is_verbose()):
+                yield Text(f"  {job.name}: {remark}", style="dim")
     if len(shown) < len(models):
         yield from more(f"all {len(models)} models")
 

@@ -9,7 +9,7 @@ from functools import partial
 from rich.text import Text
 
 from quorate.api.running.replay_verdict import ReplayedFile
-from quorate.reports.summaries import NodeFailureSummary, NodeSummary
+from quorate.reports.summaries import NodeFailureSummary, NodeSummary, NodeVerdict
 from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import clipped
@@ -18,7 +18,7 @@ from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, verdict, window
 
 
-def node_details(test: NodeSummary) -> Iterator[ScreenSection]:
+def node_details(test: NodeSummary, *, is_replay: bool = False) -> Iterator[ScreenSection]:
     """The lines below the verdict. Only the first failure is drawn, except under `-v`."""
     for number, failure in enumerate(test.failures):
         if number and not is_verbose():
@@ -29,10 +29,14 @@ def node_details(test: NodeSummary) -> Iterator[ScreenSection]:
         yield from _failure(failure)
     if test.tried not in test.reason:
         yield f"tried: {test.tried}"
-    yield from test.remarks
     if is_verbose():
+        yield from test.remarks
         yield from _figures(test)
-    yield from more("each failure in full" if test.failures else "the faults, and each trace")
+    elif test.verdict is NodeVerdict.PASSED and not is_replay:  # Its verdict counts the claims.
+        yield test.not_checked
+    else:
+        yield from test.brief_remarks
+    yield from more("each failure in full" if test.failures else "the claims, faults and traces")
 
 
 def described_on_nodes(outcomes: Sequence[ReplayedFile]) -> Iterator[ReplayedFile]:
@@ -55,7 +59,7 @@ def _replay(
     if alone and outcome.status is Status.VIOLATED and not test.failures:
         yield "exit status 1, because replay expects the failure; with --fixed, this outcome passes"
     if alone or is_verbose():
-        yield from node_details(test)
+        yield from node_details(test, is_replay=True)
     elif drawn:
         yield from _failure(test.failures[0])
 
@@ -73,8 +77,7 @@ def _failure(failure: NodeFailureSummary) -> Iterator[ScreenSection]:
 
 def _figures(test: NodeSummary) -> Iterator[str | Text]:
     result = test.result
-    counts = [f"{count:,} {what}" for what, count in result.happened.most_common()]
-    yield ", ".join([*counts, f"{test.seconds:.1f} s"])
+    yield ", ".join([*test.happened, f"{test.seconds:.1f} s"])
     if result.coverage.reached:
         yield f"witnesses reached: {', '.join(result.coverage.reached)}"
     if reached := [f"{name} ({runs})" for name, runs in result.scenarios.items() if runs]:

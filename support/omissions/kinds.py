@@ -364,7 +364,7 @@ class OmissionKind(BaseKind):
     BUSY_NODE = _LIMIT, "the claims on a node's variables while it is busy with its work"
     NODE_RACES = _LIMIT, "races inside a node, {}"
     ASSUMED_GUARANTEE = _LIMIT, "runs without these guarantees: {}"
-    UNUSED_GUIDE = _LIMIT, "steering by {}"
+    UNUSED_GUIDE = _LIMIT, "runs guided by {}"
 
     # Of schedules
     UNREPEATED_FAILURE = _DOUBT, "{}"

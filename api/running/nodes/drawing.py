@@ -59,7 +59,8 @@ def _label(event: NodeEvent, idle: int) -> Label:
             parameters = ("sender", event.peer), ("receiver", node), (OPAQUE, _text(event.message))
             return Label("receive", Kind.DELIVER, parameters)
         case EventKind.TIMEOUT:
-            timer = f"{event.timer}, after {idle:,} idle" if idle else event.timer
+            earlier = counted(idle, "time-out")
+            timer = f"{event.timer}, after {earlier} without effect" if idle else event.timer
             return _at(node, "timeout", Kind.TIMEOUT, timer)
         case EventKind.REQUEST:
             assert event.request is not None

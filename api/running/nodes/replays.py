@@ -206,9 +206,10 @@ def _repeated(document: ItfDocument, plan: ClusterPlan) -> NodeReplay:
     if not (result.is_deterministic and saved.repeats):
         reason = "nothing has failed this time, but the code has its own randomness"
         return _undecided(document, report, reason, led)
-    detail = f"nothing has failed in {led:,} of the {counted(len(steps), 'saved step')}"
+    detail = "the saved run was repeated, and nothing has failed"
     doubts = tuple(_unjudged(claim, result)) if claim in result.coverage.judged_in_part else ()
     if result.skipped_steps:
+        detail = "nothing has failed, but only a part of the saved run could be repeated"
         lost = counted(result.skipped_steps, "step")
         stale = f"{Path(document.path).name} no longer fits the code, which cannot take {lost}"
         doubts += (OmissionKind.STALE_SCHEDULE.of(stale),)

@@ -12,7 +12,7 @@ from quorate.checkers.result import INTERRUPTED
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
-from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs
+from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs, counted_nodes
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
@@ -75,7 +75,9 @@ def reported(
     ]
     failures = tuple(failure for failure, _ in described)
     hosts = tuple(tester.layout.hosts)
-    tried = _tried(result, sorted({len(hosts), *sizes}))
+    sizes = tuple(sorted({len(hosts), *sizes}))
+    tried = _tried(result, counted_nodes(sizes))
+    judged = *result.coverage.judged, *result.coverage.judged_in_part
     omissions = (*_of_claims(result.coverage), *_of_runs(result, tester), *left_out)
     if failures:
         verdict = NodeVerdict.VIOLATED
@@ -99,6 +101,8 @@ def reported(
         result=replace(result, failures=[]),
         failures=failures,
         omissions=(*current_observer().doubts, *omissions),
+        sizes=sizes,
+        claim_texts={claim: tester.monitor.text_of(claim) for claim in judged},
     )
     unsaved = next((problem for _, problem in described if problem), "")
     return NodeReport(plan.named, tester.instance, result, summary, unsaved)
@@ -132,15 +136,12 @@ def _kept(coverage: ClaimCoverage) -> str:
     return f"parts of {counted(len(coverage.judged_in_part), 'claim')}"
 
 
-def _tried(result: NodeResult, sizes: list[int]) -> str:
-    nodes = counted(sizes[-1], "node")
-    if len(sizes) > 1:
-        nodes = f"{sizes[0]} to {nodes}"
+def _tried(result: NodeResult, nodes: str) -> str:
     told = f"{counted(result.runs, 'run')} of {nodes}, with {counted(result.events, 'event')}"
     if result.answers:
         told += f" and {counted(result.answers, 'answer')}"
     if guides := len({trace.name for trace in result.steered if trace.has_steered}):
-        told += f", steered by {counted(guides, 'trace')}"
+        told += f", guided by {counted(guides, 'run')} of the spec"
     return told
 
 
@@ -249,5 +250,5 @@ def _untried_races(result: NodeResult, tester: NodeTester) -> str:
     if result.happened[SLOW_WORK]:
         return "except while its work takes time"
     if tester.options.allows_slow_work:
-        return "as no work has taken time"
+        return "as no node was seen to work in the background"
     return "as `bounded_delay` is set" if tester.options.slow_work else "as `slow_work` is off"

@@ -145,7 +145,7 @@ def test_a_trace_gets_its_own_size_unless_the_user_has_fixed_that(project):
     assert "this is with servers=3" in ran.out
     fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2")
     assert fixed.status == 0
-    assert "steering by tally.two.servers-3" in fixed.out
+    assert "runs guided by tally.two.servers-3" in fixed.out
 
 
 def test_searches_for_guides_are_cached(project, monkeypatch):
@@ -238,7 +238,7 @@ def test_a_race_is_drawn_saved_and_repeated(project):
 @pytest.mark.parametrize(
     ("code", "option", "words"),
     [
-        ("Right", "", "as no work has taken time"),
+        ("Right", "", "as no node was seen to work in the background"),
         ("Races", "", "except while its work takes time"),
         ("Races", "slow_work = false", "as `slow_work` is off"),
         ("Races", 'needs = ["bounded_delay"]', "as `bounded_delay` is set"),
@@ -250,3 +250,26 @@ def test_untried_races_are_a_limit(project, code, option, words):
     limits = subjects(ran.json, "limits")
     assert ("node_races", words) in limits
     assert ("busy_node" in dict(limits)) == words.startswith("except")
+
+
+def test_time_outs_that_are_not_drawn_are_explained(project):
+    Path("patient.py").write_text("""
+from quorate.harness.nodes import PlainNode
+
+class Patient(PlainNode):
+    options = {"tick": 10, "restarts": False}
+
+    def start(self):
+        self.ticks = 0
+
+    def tick(self):
+        self.ticks += 1
+
+    def request(self, request):
+        request.refuse()
+
+    def state(self):
+        return {"count": -1 if self.ticks > 4 else 0}
+""")
+    ran = project("conform", "tally", "--against", "patient.py:Patient")
+    assert "after 4 time-outs without effect" in ran.out

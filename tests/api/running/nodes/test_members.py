@@ -50,7 +50,7 @@ def test_newcomers_join(conform):
     assert forbidden == ["reconfigure"]
     assert any(trace["attempts"] for trace in ran.json["steered"])
     assert not any(trace["led"] for trace in ran.json["steered"])  # They begin at the newcomer.
-    assert "steered by" not in ran.json["reason"]
+    assert "guided by" not in ran.json["reason"]
 
 
 class Silent(PlainNode):

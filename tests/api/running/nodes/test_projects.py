@@ -1,8 +1,12 @@
 """Free nodes and programs in a manifest: `ci`, its outputs, the report and the fixtures."""
 
 import json
+import re
 import shutil
 import sys
+import threading
+import time
+from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -10,6 +14,7 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.registry import find
+from quorate.api.judging.report_data import _of_nodes
 from quorate.api.running.replay import files_of
 from quorate.support.errors import UsageError
 from quorate.tests.api.running.nodes.conftest import extend_manifest
@@ -34,6 +39,22 @@ USURPER = """
 class Usurper(Server):
     def state(self):
         return super().state() | {"role": "leader", "current_term": 1}
+"""
+SLEEPER = """
+import asyncio, time
+from quorate.harness.nodes import SocketNode
+
+class Sleeper(SocketNode):
+    {define} start(self):
+        self.count = 1
+        {sleep}(0.1)
+        self.count = -1
+
+    def request(self, request):
+        request.refuse()
+
+    def state(self):
+        return dict(count=self.count)
 """
 ATTACHED = '[model]\nname = "mine"\nextends = "raft"\n'
 
@@ -178,4 +199,43 @@ def test_without_instances_the_claims_have_the_verdicts_on_the_code(project, cod
         assert verdict in table.partition(f"<code>{claim}</code>")[2].partition("<tr>")[0]
     assert "the design itself" in page
     assert "Every instance has" not in page
+    assert "0 instances" not in page
+    assert '<th scope="row"><code>' not in table  # Each claim begins with its description.
+    assert '<th scope="row"><small>' not in table
+    assert re.search(r"Events and faults: [^<]*\d starts", page)
     assert f"mine  {code.lower()} " in project("ci").out
+
+
+@pytest.mark.parametrize(
+    ("define", "sleep"), [("def", "time.sleep"), ("async def", "await asyncio.sleep")]
+)
+def test_a_node_with_sockets_names_the_function_that_has_woken(project, define, sleep):
+    Path("sleeper.py").write_text(SLEEPER.format(define=define, sleep=sleep))
+    before = sys.gettrace(), threading.gettrace(), time.sleep
+    found = api.conform("tally", against="sleeper.py:Sleeper")
+    assert "the last step ran sleeper.py:9 (start)" in found.evidence.summary.failures[0].details
+    assert (sys.gettrace(), threading.gettrace(), time.sleep) == before
+
+
+@pytest.mark.parametrize("command", ["ci", "conform tally"])
+def test_a_pass_names_only_the_claims_that_were_not_judged(project, command):
+    extend_manifest(entry("Right"))
+    brief = project(*command.split()).out
+    assert "grows" not in brief
+    assert "no_spare" in brief
+    assert "guided by 1 run of the spec" in " ".join(brief.split())
+    assert "grows" in project(*command.split(), "-v").out
+
+
+def test_a_replay_counts_the_claims_and_not_the_undrawn_steps(project):
+    project("conform", "tally", "--against", "glue.py:Overwrites", "--fail-fast")
+    said = project("replay", "quorate-traces", "--against", "glue.py:Right").out
+    assert "the saved run" in said
+    assert re.search(r"judged: \d+ claims", said)
+
+
+def test_the_report_has_all_sizes_of_the_cluster(project):
+    extend_manifest(entry("Right"))
+    (job,) = (job for job in api.ci().evidence if job.engine == "conform")
+    assert _of_nodes(job, job.evidence).instance == "2 nodes"
+    assert _of_nodes(job, replace(job.evidence, sizes=(2, 3, 5))).instance == "2 to 5 nodes"
