@@ -28,8 +28,9 @@ PROVISOS = {
     OmissionKind.CONSTRAINT: "as far as a constraint let the search go",
     OmissionKind.TRUSTED_SYMMETRY: "if its SYMMETRY is sound",
     OmissionKind.TRUSTED_VIEW: "if its VIEW is sound",
+    OmissionKind.KEPT_VOLATILE: "although no crash resets the volatile {}",
 }
-"""The settings that can hide reachable states from a search, with their clause in a verdict."""
+"""The limits that can hide reachable states from a search, with their clause in a verdict."""
 _NODES_PASS = "code satisfies the claims that were judged, in every run that was tried"
 _EMPTY = {
     FindingKind.TYPES: "it is true whatever the design does",
@@ -114,8 +115,11 @@ def _in_instances(claims: Sequence[PropertyRow]) -> str:
     is_partial = any(len(claim.unflawed) < count for claim in claims)
     where = ", each in at least one of" if is_partial else " in"
     told = f"{counted(len(claims), 'claim')}{where} {counted(count, 'small instance')}"
-    kinds = {limit.kind for job in cases for limit in job.omissions}
-    return ", ".join([told, *(clause for kind, clause in PROVISOS.items() if kind in kinds)])
+    limits = [limit for job in cases for limit in job.omissions]
+    for kind, clause in PROVISOS.items():
+        if subjects := dict.fromkeys(limit.subject for limit in limits if limit.kind is kind):
+            told += f", {clause.format(', '.join(subjects))}"
+    return told
 
 
 def _code_clause(protocols: Sequence[ProtocolReport]) -> str:

@@ -257,17 +257,18 @@ class SpecProgram:
             if one.durability is not Durability.VOLATILE:
                 continue
             initial = self.initial([name])[name]
-            keys = getattr(getattr(one.declared, "key", None), "members", None)
-            if keys is None and isinstance(initial, dict):
-                keys = list(initial)
-            by_node = bool(keys) and all(isinstance(key, Node) for key in keys or ())
-            if node is None and not by_node:
+            keys = _node_keys(one.declared, initial)
+            if node is None and not keys:
                 setattr(live, name, initial)
-            elif node is not None and by_node and node in (keys or ()):
+            elif node is not None and node in keys:
                 if node in initial:
                     getattr(live, name)[node] = initial[node]
                 else:
                     getattr(live, name).pop(node, None)
+
+    def node_keys(self, name: str) -> Sequence[Node]:
+        """The keys of a variable that is a map over nodes; none for another variable."""
+        return _node_keys(self.variables[name].declared, self.initial([name]).get(name))
 
     @cached_property
     def nodes(self) -> dict[str, tuple[Node, ...]]:
@@ -327,6 +328,13 @@ def attributes_of(spec: Any) -> tuple[DeclaredAttribute, ...]:
 def parameter_names(spec: Any) -> frozenset[str]:
     """The names of the parameters and flaws of a class."""
     return frozenset(one.name for one in attributes_of(spec) if is_parameter(one))
+
+
+def _node_keys(declared: DeclaredType, initial: object) -> Sequence[Node]:
+    keys = getattr(getattr(declared, "key", None), "members", None)
+    if keys is None:
+        keys = list(initial) if isinstance(initial, dict) else []
+    return keys if all(isinstance(key, Node) for key in keys) else ()
 
 
 def _is_declared(value: object) -> bool:

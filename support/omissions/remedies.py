@@ -24,6 +24,7 @@ REMEDIES = {
     "FLAW": "switch one on with --flaw",
     "HARMLESS_FLAW": "raise the bounds until the flaw shows",
     "SHARED_NODE_CLASS": "give each set of nodes a class of its own",
+    "KEPT_VOLATILE": "reset it in the crash or the recovery",
     "OTHER_COUNTS": "record the counts of this search in the manifest",
     "NOT_COMPILED": "rewrite what is not compiled",
     "LATE_GUARD": "begin the step with that guard",

@@ -1,0 +1,135 @@
+"""A `volatile` variable that no crash resets is named beside a pass."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from quorate import api
+
+SPEC = """
+from quorate.language import *
+from quorate.models.environment import CrashRestart
+
+class Server(Node): ...
+class Client(Node): ...
+
+def wipe(spec, node):
+    spec.stored.discard(node)
+
+class Store(CrashRestart[Server]):
+    servers: Nodes[Server] = parameter(1)
+    clients: Nodes[Client] = parameter(1)
+    stored: set[Server] = volatile(set())
+
+    @action
+    def write(self, n: Server):
+        require(self.up[n])
+        self.stored.add(n)
+
+    @invariant
+    def few(self):
+        return len(self.stored) <= 1
+"""
+NAMED = "no crash resets the volatile `stored`"
+AS_DICT = SPEC.replace("set[Server] = volatile(set())", "dict[Server, int] = volatile({})").replace(
+    "stored.add(n)", "stored[n] = 1"
+)
+OWN_CRASH = """
+    @crash
+    def fail(self, n: Server):
+        self.up[n] = False
+    up: dict[Server, bool] = each(True)
+"""
+KEPT = {
+    "a set": SPEC,
+    "not compiled": SPEC.replace("self.up[n]", "self.up[n] and eval('1')"),
+    "no guard": SPEC.replace("require(self.up[n])", ""),
+    "no annotation": SPEC.replace("stored: set[Server]", "stored"),
+    "pairs as keys": AS_DICT.replace("[Server, int]", "[tuple[Server, bool], int]").replace(
+        "stored[n]", "stored[n, True]"
+    ),
+    "a process": SPEC.replace("@action\n    def", "@process\n    async def"),
+    "a crash that loses nothing": AS_DICT.replace("CrashRestart[Server]", "Spec") + OWN_CRASH,
+}
+RIGHT = {
+    "a dict": AS_DICT,
+    "a recovery resets it": f"""{SPEC}
+    def recover(self, node: Server):
+        wipe(self, node)
+    """,
+    "a crash resets it": f"""{SPEC}
+    @crash
+    def crash_node(self, node: Server):
+        super().crash_node(node)
+        self.stored = set()
+    """,
+    "its own crash is switched off": f"""{SPEC}
+    may_fail: bool = parameter(False)
+    @crash
+    def fail(self):
+        require(self.may_fail)
+        self.lose_volatile()
+    """,
+    "of a coordinator": f"""{SPEC}
+    done: bool = volatile(False)
+    @action
+    def decide(self):
+        self.done = bool(self.stored)
+    """,
+    "of a coordinator that names a node": f"""{AS_DICT}
+    votes: set[Server] = volatile(set())
+    @action
+    def collect(self, n: Server):
+        self.votes.add(n)
+    """,
+    "of clients": f"""{AS_DICT}
+    served: dict[Client, bool] = volatile(each(False))
+    @action
+    def serve(self, n: Server, c: Client):
+        self.served[c] = self.up[n]
+    """,
+    "no crashes": f"{SPEC}\n    max_crashes: int = parameter(0)",
+}
+
+
+def told(quorate, spec: str, *options: str) -> str:
+    Path("store.py").write_text(spec)
+    ran = quorate("check", "store.py:Store", *options)
+    assert ran.status == 0, ran
+    return " ".join(ran.out.split())
+
+
+@pytest.mark.parametrize("case", KEPT)
+def test_check_names_the_variable(quorate, case):
+    assert NAMED in told(quorate, KEPT[case])
+
+
+@pytest.mark.parametrize("case", RIGHT)
+def test_check_is_silent_on_a_right_spec(quorate, case):
+    assert "no crash resets" not in told(quorate, RIGHT[case])
+
+
+@pytest.mark.parametrize("engine", ["python", "induction"])
+@pytest.mark.parametrize("crashes", [0, 1])
+def test_other_engines_name_it_if_nodes_crash(quorate, engine, crashes):
+    out = told(quorate, SPEC, "--engine", engine, "--set", f"max_crashes={crashes}")
+    assert (NAMED in out) is bool(crashes)
+
+
+@pytest.mark.parametrize("case", ["a set", "not compiled"])
+def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
+    Path("store.py").write_text(KEPT[case])
+    Path("manifest.toml").write_text(
+        'model = { name = "store", title = "Store", spec = "store:Store" }\n'
+        'instances = [{ name = "one", parameters = {} }]'
+    )
+    Path("pyproject.toml").write_text(
+        '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true'
+    )
+    for _ in ("searched", "from the cache"):
+        ran = quorate("ci", "--workers", 1)
+        assert (ran.status, NAMED in " ".join(ran.out.split())) == (0, True), ran
+    report = api.report("store", out=None, trials=0, workers=1)
+    assert NAMED in report.covered
