@@ -78,7 +78,7 @@ class ImplementationEntry:
     package: str = ""
     """The code's name on PyPI, which enables `--against NAME@VERSION`."""
     instance: str = ""
-    """The instance to test the code in, whatever its size. Small instances that differ from it only
+    """The instance to test the code in, even a large one. Small instances that differ from it only
     in node counts and bounds are tested too. The default is every instance without flaws that holds
     and has at most 5,000 states."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
