@@ -166,8 +166,7 @@ PAGES = {  # each with the pages whose files it continues
     "../tests/docs/transcripts/classes.txt": ("language.md", "tutorial.md", "processes.md"),
     "../tests/docs/transcripts/modules.txt": ("from-tla.md", "tla-code.md"),
     "../tests/docs/transcripts/code.txt": LEASE,
-    "../tests/docs/transcripts/kafka.txt": (),
-    **dict.fromkeys(when_deep("../tests/docs/transcripts/tickets.txt"), ()),
+    **{f"../tests/docs/transcripts/{name}.txt": () for name in ("kafka", *when_deep("tickets"))},
 }
 SERVERS = {
     "databases.md": ("postgres", "redis_server"),
