@@ -12,7 +12,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import PlainMember, TlaValues
-from quorate.traces.display.events import events_of, message_of, sent_in
+from quorate.traces.display.events import copies_sent_in, events_of, message_of
 from quorate.traces.display.glossary import certain_roles
 from quorate.traces.formatting import is_record, record_fields
 from quorate.traces.partial_states import Named
@@ -55,7 +55,7 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         if isinstance(node, PlainMember):
             named[str(node.value)] = host_name
     sorts = {node.sort.name for node in layout.host_of}
-    sendings = sent_in(trace, trace.labels)
+    sendings = copies_sent_in(trace, trace.labels)
     messages = [message_of(label) for label in trace.labels]
     meta = replace(trace.meta, roles=certain_roles(trace.meta.roles))
     events = events_of(replace(trace, meta=meta))

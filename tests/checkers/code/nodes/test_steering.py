@@ -1,6 +1,6 @@
 """Counterexamples of Raft steer code whose messages are opaque."""
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 import pytest
 
@@ -9,7 +9,10 @@ from quorate.benchmarks.nodes.cores import CoreCase
 from quorate.checkers.code.nodes import campaign, search
 from quorate.checkers.code.nodes.waypoints import Likeness, waypoints_of
 from quorate.implementations.raft.nodes import RaftNode
+from quorate.language.base.kinds import Kind
+from quorate.language.values.labels import Label
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.traces.trace import Trace, TraceMeta
 
 
 @pytest.fixture(scope="module")
@@ -101,3 +104,25 @@ def test_a_flaw_that_needs_an_exact_moment_is_found(monkeypatch, model, name, pa
     glue = CoreCase(model, tuple(parameters.items())).nodes
     with nodes.tester_of(model, glue, parameters, trace.meta.flaws) as tester:
         assert campaign.replay_trace(tester, name, trace).failures
+
+
+@dataclass(frozen=True)
+class Ping:
+    dest: object
+
+
+def test_equal_messages_are_each_awaited_from_the_step_that_sent_them():
+    with nodes.tester_of("raft", RaftNode, {"servers": 3}) as tester:
+        first, second, receiver = tester.layout.host_of
+        ping = Ping(receiver)
+        sendings = [Label("send", Kind.INTERNAL, (("node", node),)) for node in (first, second)]
+        delivery = Label("hear", Kind.DELIVER, (("message", ping),))
+        trace = Trace(
+            variables=("queue",),
+            states=tuple(((ping,) * length,) for length in (0, 1, 2, 1, 0)),
+            labels=(*sendings, delivery, delivery),
+            meta=TraceMeta(model="pings"),
+        )
+        steps = waypoints_of(trace, tester.layout)
+    assert [(step.peer, step.sent_in) for step in steps[2:]] == [(first.name, 1), (second.name, 2)]
+    assert [step.audience for step in steps[:2]] == [[receiver.name]] * 2
