@@ -252,7 +252,7 @@ def test_the_parameter_that_matters_is_told_apart_from_the_others(quorate: Quora
     """
     write(Path(), "manifest.toml", manifest)
     ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
-    assert [one.split()[0] for one in rows(ran.out, "assumptions")] == ["twice=false", "No"]
+    assert [one.split()[0] for one in rows(ran.out, "assumptions")] == ["twice=false", "Only"]
 
 
 QUORUMS = """
