@@ -70,15 +70,13 @@ class FinishedReplay:
     @property
     def word(self) -> str:
         """The verdict on the code, or else the way in which the replay has ended."""
-        if self.lacks_code:
-            return _NOT_RUN
         return self.reading.headline if self.reading else self.ending
 
     @property
     def reason(self) -> str:
         """The words that continue `word`."""
         if self.lacks_code:
-            return "this failure of it was replayed only on the spec"
+            return _NOT_RUN
         return self.reading.detail if self.reading else self.result.reason
 
 
@@ -164,7 +162,7 @@ def replay_result(
         reason = outcomes[0].reason
     else:
         word = _tally(done, len(outcomes), fixed=fixed)
-        lacks_code = any(outcome.word == _NOT_RUN for outcome in done)
+        lacks_code = any(outcome.reason == _NOT_RUN for outcome in done)
         reason = f"{_NOT_RUN}; to test it, add --against NAME" if lacks_code else ""
     return CommandResult(
         status=gravest([outcome.status for outcome in outcomes]),

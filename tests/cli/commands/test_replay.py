@@ -321,4 +321,5 @@ def test_a_failure_of_the_code_says_first_that_the_code_was_not_run(
     assert "the code was not run" in ran.out.splitlines()[0]
     assert "--against" in ran.out
     assert "no claim" not in ran.out
+    assert quorate("replay", stolen).out.startswith("reproduced on spec")
     assert "not run" not in quorate("replay", *[stolen] * copies, "--against", "lock").out
