@@ -54,12 +54,16 @@ class ImplementationResults:
         """The files that were tested."""
         return sorted({file for job in self.judged for file in job.tested.files})
 
-    def remarks(self, *, names_claims: bool = False) -> tuple[str, ...]:
+    @property
+    def brief_remarks(self) -> tuple[str, ...]:
+        """Like `remarks`, with the number of the claims in place of their names."""
+        return self.nodes.brief_remarks if self.nodes and self.remarks else self.remarks
+
+    @property
+    def remarks(self) -> tuple[str, ...]:
         """The lines that say what its campaign has not checked."""
-        if self.nodes and self.nodes.failures:
-            return ()
         if self.nodes:
-            return self.nodes.remarks if names_claims else self.nodes.brief_remarks
+            return () if self.nodes.failures else self.nodes.remarks
         remarks = self.campaign.result.remarks if self.campaign else ()
         return (f"not checked: {'; '.join(remarks)}",) if remarks else ()
 

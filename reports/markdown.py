@@ -142,7 +142,9 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
             f"| {_plain(model)} | {len(own):,} | {good:,} | {states:,} | {seconds:.1f} "
             f"| {_plain(told)} |"
         )
-    remarks = [f"{one.name} against {one.model}: {each}" for one in code for each in one.remarks()]
+    remarks = [
+        f"{one.name} against {one.model}: {each}" for one in code for each in one.brief_remarks
+    ]
     yield from ["", *(f"- {_plain(one)}" for one in remarks)] if remarks else ()
 
 

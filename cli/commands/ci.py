@@ -294,7 +294,7 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         yield line
         yield from _provisos(own)
         for job in tested:
-            for remark in job.remarks(names_claims=is_verbose()):
+            for remark in job.remarks if is_verbose() else job.brief_remarks:
                 yield Text(f"  {job.name}: {remark}", style="dim")
     if len(shown) < len(models):
         yield from more(f"all {len(models)} models")
