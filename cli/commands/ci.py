@@ -301,11 +301,14 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
 
 
 def _provisos(judged: Sequence[JobResult]) -> Iterator[Text]:
-    """A line for the settings that may have hidden states from the searches that hold."""
+    """A line for each thing that may have hidden states from the searches that hold."""
     holding = (job for job in judged if job.verdict is Verdict.HOLDS)
-    limits = (str(limit) for job in holding for limit in job.omissions if limit.kind in PROVISOS)
-    if told := "; ".join(dict.fromkeys(limits)):
-        yield Text(f"  not checked: {told}", style="dim")
+    limits = (limit for job in holding for limit in job.omissions if limit.kind in PROVISOS)
+    for told, kind in {str(limit): limit.kind for limit in limits}.items():
+        if kind in PITFALLS:
+            yield Text(f"  warning: {told}", style="yellow")
+        else:
+            yield Text(f"  not checked: {told}", style="dim")
 
 
 def _tell_github(judged: Sequence[JobResult], review: ChangeReview | None, stream: IO[str]) -> None:
