@@ -6,8 +6,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.checkers.result import INTERRUPTED
-from quorate.harness.judgement import has_mistake
-from quorate.harness.replay import SPEC
+from quorate.harness.judgement import CodeGrade, has_mistake
 from quorate.reports.json_objects import Json
 from quorate.support.errors import UsageError
 from quorate.support.omissions import INTERRUPTION, as_limits
@@ -29,10 +28,11 @@ from ..judging.bisection import BisectStepResult, BisectVerdict, VersionBisectio
 from ..observer import progress_meter
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running.replay import LoadedTrace, load, run
+from ..running.replay import LoadedTrace, load
+from ..running.replay_verdict import judged_replay
 from ..running.saving import in_memory
 
-_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
+_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
 
 
 @dataclass(kw_only=True)
@@ -186,7 +186,8 @@ def _range(
             raise unknown(f"version of {package}", version, search.versions)
         given.append(search.versions.index(version))
         if search.bad(given[-1]) is not wanted:
-            told = search.tried[given[-1]].outcome.words
+            step = search.tried[given[-1]]
+            told = f"{step.outcome.words}{step.reason}"
             raise UsageError(f"{package} {version} is not {'bad' if wanted else 'good'}: {told}")
     return (min(given), max(given)) if len(given) == 2 else (0, len(search.versions) - 1)
 
@@ -200,28 +201,39 @@ def _implementation(loaded: LoadedTrace, package: str) -> str:
 
 
 def _attempt(loaded: LoadedTrace, against: str) -> BisectStepResult:
-    """Replay on one version. The result is unknown if it cannot be installed or driven."""
+    """Judge one version as `replay --fixed` does.
+
+    The result is unknown if the version cannot be installed or driven, or if it fails on a
+    counterexample without showing its mistake.
+    """
     try:
-        result = run(loaded, against, as_it_is=True)
+        replay = judged_replay(loaded, against, fixed=True)
     except AdapterNeeded:
         raise  # No other version would do better.
     except UsageError as error:
         return BisectStepResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
-    if result.on == SPEC:
+    result = replay.result
+    reading = replay.reading
+    if reading is None:
         raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
-    finding = result.finding if loaded.trace.meta.property else None
+    is_counterexample = bool(loaded.trace.meta.property)
+    finding = result.finding if is_counterexample else None
     if finding is not None and not finding.is_decisive:
         where = "" if result.outcome is Outcome.REPRODUCED else f" at step {result.step}"
         return BisectStepResult(None, result.outcome, f"{where}, not cleared: {finding.detail}")
     if finding is not None and has_mistake(result) and result.outcome is not Outcome.REPRODUCED:
         return BisectStepResult(True, result.outcome, f", but bad: {finding.detail}")
-    if result.outcome in _UNDECIDED:
+    is_good = reading.mark is CodeGrade.GOOD
+    has_other_bug = is_counterexample and result.outcome is Outcome.RAISED
+    if not is_good and (result.outcome in _UNDECIDED or has_other_bug):
         return BisectStepResult(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     omissions = located(loaded.model, result.omissions)
-    is_bad = result.outcome is Outcome.REPRODUCED
-    if (
-        is_bad and loaded.trace.meta.property
-    ):  # Without a property, it shows only what was compared.
-        omissions = as_limits(omissions)
-    return BisectStepResult(is_bad, result.outcome, place, omissions)
+    is_followed = result.outcome is Outcome.REPRODUCED
+    if is_good:
+        remark = ", so good" if is_followed else ""
+        return BisectStepResult(False, result.outcome, place + remark, omissions)
+    if reading.mark is CodeGrade.OPEN or (is_counterexample and not is_followed):
+        return BisectStepResult(None, result.outcome, f"{place}, not cleared: {reading.text}")
+    remark = "" if is_followed else ", so bad"
+    return BisectStepResult(True, result.outcome, place + remark, as_limits(omissions))

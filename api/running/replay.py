@@ -144,15 +144,14 @@ def _own(model: str, path: Path, anywhere: bool) -> Model:
     return code.load()
 
 
-def run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
+def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError.
 
-    The result has a `finding` on the trace's flaws if they are switched off in the code. Set
-    `as_it_is` to get one for code that is given the flaws, but has no switches for them.
+    The result has a `finding` on the trace's flaws if they are switched off in the code.
     """
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
-    result = with_capacity(loaded.instance, lambda: _run(loaded, against, as_it_is=as_it_is))
+    result = with_capacity(loaded.instance, lambda: _run(loaded, against))
     if against is not None:
         return result
     doubts = doubts_along(loaded.model, loaded.instance, loaded.trace)
@@ -177,7 +176,7 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
     return replace(result, expected=ended.expected, lifted=found)
 
 
-def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
+def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     adapter = None
     flaws = loaded.trace.meta.flaws
     if against is not None:
@@ -217,7 +216,7 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             tester = FlawTester(lambda flawed: instance if flawed else correct, adapter)
             return tester.judged(trace, result)
         tester = FlawTester(loaded.design, adapter, flaws, loaded.detours, loaded.is_strict)
-        if as_it_is or not flaws:
+        if not flaws:
             return tester.judged(loaded.trace, result)
         # Code without a switch for the flaws follows a run that gets stuck, too. If it then
         # takes a fair step that the flawed design lacks, the replay alone is inconclusive.

@@ -285,3 +285,27 @@ def test_an_interrupt_is_answered_before_anything_was_tried(
     ran = quorate("bisect", trace, "--package", "tally", "--json", "-")
     assert (ran.status, ran.err) == (3, "interrupted: inconclusive\n")
     assert (ran.json["verdict"], ran.json["reason"]) == ("inconclusive", "interrupted")
+
+
+def test_a_release_is_bad_if_it_repeats_a_divergence(trace: Path, quorate: Quorate) -> None:
+    trace.unlink()
+    ran = quorate("conform", "tally_spec.py:Tally", "--against", "shop@1.2", "--cover", "paths")
+    assert ran.status == 1, ran
+    (divergence,) = trace.parent.glob("*.itf.json")
+    ran = quorate("bisect", divergence, "--package", "tally")
+    assert ran.out.startswith("first bad: 1.1; first good: 1.10"), ran
+    assert "state mismatch at step 2, count(), so bad" in ran.out
+
+
+def test_a_release_that_only_leaves_a_counterexample_is_not_good(trace, quorate) -> None:
+    trace.unlink()
+    write(Path(), "tally_spec.py", SPEC.replace("self.skips and ", ""))
+    assert quorate("check", "tally_spec.py:Tally").status == 1
+    (found,) = trace.parent.glob("*.itf.json")
+    assert quorate("replay", found, "--fixed", "--against", "shop@1.10").status == 1
+    words = ("bisect", found, "--package", "tally", "--bad", "1.2", "--json", "-")
+    told = quorate(*words).json
+    assert (told["first_bad"], told["first_good"]) == ("1.1", None)
+    assert "unjudged_version" in {doubt["kind"] for doubt in told["doubts"]}
+    write(Path(), "tally_spec.py", SPEC)
+    assert quorate(*words).json["first_good"] == "1.10"
