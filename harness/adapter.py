@@ -240,12 +240,6 @@ class NamesNetwork(Protocol):
         """
 
 
-def is_trusted(adapter: object, label: Label) -> bool:
-    """True if an adapter lists a step's action, or its kind, in `trusted`."""
-    trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
-    return label.action in trusted or label.kind in trusted
-
-
 @runtime_checkable
 class KeyedAdapter(Protocol):
     """An adapter of code with many independent keys, such as files, where the spec follows one."""

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
+from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
 from .adapter import NamesNetwork, TrustingAdapter
@@ -71,6 +72,15 @@ class Assumptions:
     def covers(self, action: str, kind: Kind, guard: str = "") -> bool:
         """True if a guard is assumed. Without a text, all guards of the action have to be."""
         return any(entry.covers(action, kind, guard) for entry in self.entries)
+
+    def covers_kind(self, kind: Kind) -> bool:
+        """True if all guards of a whole kind of action are assumed."""
+        return any(entry.action is kind for entry in self.entries)
+
+
+def is_trusted(adapter: object, label: Label) -> bool:
+    """True if an adapter lists a step's whole action, or its kind, in `trusted`."""
+    return Assumptions.of(adapter).covers(label.action, label.kind)
 
 
 def _listed(value: object, attribute: str) -> Iterable[object]:

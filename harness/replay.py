@@ -33,9 +33,11 @@ from quorate.traces.statements import StatementRow
 from quorate.traces.trace import OF_RUNS, TEMPORAL, Outcome, Trace, TraceError
 
 from . import outside
-from .adapter import AnyAdapter, Control, TrustingAdapter
+from .adapter import AnyAdapter, Control
+from .assumptions import Assumptions
 from .coroutines import strict_awaiting
 from .designs import compare
+from .false_guards import GuardTrials
 from .flaw_findings import FlawFinding
 from .lockstep.collisions import COLLISION, collides
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
@@ -519,10 +521,10 @@ class _CodeReplay:
             reason = f"{agree}, but the adapter does not control what happens by itself"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         evaluator = semantics_of(self.ir, self.universe)
-        trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
+        guards = None if self.instance is None else GuardTrials(self.instance)
         loop = LassoCycle(trace, evaluator, self.ir)
         try:
-            LassoExitTester(loop, run, evaluator, trusted).require_fair()
+            LassoExitTester(loop, run, evaluator, Assumptions.of(adapter), guards).require_fair()
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
         result = self._equal(run, shown, last)

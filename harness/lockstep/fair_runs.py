@@ -6,7 +6,7 @@ the spec lacks, does not stay in the loop, although every state so far has agree
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -15,7 +15,7 @@ from quorate.language.ir.nodes import Fairness, Kind
 from quorate.language.ir.walk import state_written
 from quorate.language.progress import FairnessObligation, obligations_met
 from quorate.language.semantics import OutlineSemantics
-from quorate.language.values.core import Node
+from quorate.language.values.core import Node, State
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.claims.lassos import LassoCycle, obligations_of
 from quorate.traces.differences import state_differences
@@ -24,18 +24,22 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ..adapter import RunningTimer
+from ..assumptions import Assumptions
+from ..false_guards import GuardTrials
 from .session_run import BY_ENVIRONMENT, UNAIMED, ReplayStopped, SessionRun
 from .torn_steps import steps_from
 
 
 @dataclass(frozen=True)
 class LassoExitTester:
-    """One more time around a loop, trying the ways out. `trusted` steps are not tried."""
+    """One more time around a loop, trying the ways out that break no assumption."""
 
     loop: LassoCycle
     run: SessionRun
     evaluator: IREvaluator | OutlineSemantics
-    trusted: Collection[str | Kind]
+    assumptions: Assumptions
+    guards: GuardTrials | None = None
+    """Without them, only an assumption about a whole action or kind exempts a step."""
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
@@ -92,15 +96,23 @@ class LassoExitTester:
     def _candidates(self, fairness: Fairness, at: int) -> Iterator[Label]:
         """The steps of a fairness that the code decides on, enabled in the spec or not."""
         state = self.loop.trace.states[at]
-        left_out = {*BY_ENVIRONMENT, *self.trusted}
         for action in self.loop.ir.actions:
-            if action.name not in fairness.actions or {action.name, action.kind} & left_out:
+            if action.name not in fairness.actions or action.kind in BY_ENVIRONMENT:
+                continue
+            if self.assumptions.covers(action.name, action.kind):
                 continue
             names = [parameter.name for parameter in action.parameters]
             for values in self.evaluator.bindings(action.name, state):
                 label = Label(action.name, action.kind, tuple(zip(names, values, strict=True)))
                 taken = self.evaluator.taken(state, label)
-                yield from [t.label for t in taken if not isinstance(t.target, Trap)] or [label]
+                if allowed := [t.label for t in taken if not isinstance(t.target, Trap)]:
+                    yield from allowed
+                elif not self._breaks_assumption(state, label):
+                    yield label
+
+    def _breaks_assumption(self, state: State, label: Label) -> bool:
+        """True if a trusted guard is false. The other guards of the step are up to the code."""
+        return self.guards is not None and self.guards.is_assumed(self.assumptions, state, label)
 
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
@@ -150,7 +162,7 @@ class LassoExitTester:
     def _timers(self, at: int) -> Iterator[str]:
         """The running timers whose expiry changes the state as no time-out of the spec does."""
         trace = self.loop.trace
-        if Kind.TIMEOUT in self.trusted:
+        if self.assumptions.covers_kind(Kind.TIMEOUT):
             return
         cut = [
             label for label in self.evaluator.cut(trace.states[at]) if label.kind is Kind.TIMEOUT

@@ -9,8 +9,10 @@ import pytest
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
 from quorate.harness.adapter import Control
+from quorate.harness.assumptions import is_trusted
 from quorate.harness.replay import replay
 from quorate.language import instantiate
+from quorate.language.base.kinds import Kind
 from quorate.tests.traces.courier import Code, Courier, Unforked, lasso
 from quorate.tests.traces.support import render_text
 from quorate.traces.claims.continuation import escape_path
@@ -158,3 +160,32 @@ def test_apalache_marks_a_loop_by_a_variable(tmp_path, length, loop, claim):
     text = json.dumps({"vars": list(states[0]), "states": states})
     back = imported(tmp_path / "a.itf.json", text, courier())
     assert (back.loop, back.meta.property) == (loop, claim)
+
+
+@pytest.mark.parametrize(
+    ("trusted", "outcome"),
+    [
+        ("send", "reproduced"),
+        (Kind.TIMEOUT, "reproduced"),
+        ({"send: not (self.gives_up and self.sent)": "nobody asks twice"}, "reproduced"),
+        (("send: not self.flying",), "inconclusive"),
+        ("resend", "inconclusive"),
+    ],
+)
+def test_a_way_out_is_tried_unless_it_breaks_an_assumption(trusted, outcome):
+    spec = courier("gives_up")
+    trace = lasso(spec, "arrives", STOPS)
+    code = Code(trusted=trusted)
+    result = replay(
+        trace, spec.reference(), code, ir=spec.ir, universe=spec.universe, flaws=(), instance=spec
+    )
+    assert result.outcome.value == outcome, result.reason
+
+
+@pytest.mark.parametrize(
+    ("trusted", "expected"),
+    [("send", True), (Kind.TIMEOUT, True), ("resend", False), ("send: not self.got", False)],
+)
+def test_a_whole_step_is_trusted_only_by_its_name_or_kind(trusted, expected):
+    send = lasso(courier(), "arrives", AROUND).labels[0]
+    assert is_trusted(Code(trusted=trusted), send) is expected

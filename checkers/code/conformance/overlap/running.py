@@ -10,8 +10,7 @@ from itertools import chain, islice, repeat
 from random import Random
 from typing import Any, Literal, TypeVar
 
-from quorate.harness.adapter import is_trusted
-from quorate.harness.assumptions import Assumptions
+from quorate.harness.assumptions import Assumptions, is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
