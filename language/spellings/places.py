@@ -101,6 +101,12 @@ class Place:
             return self
         return self.of(*map(_key_type, self._split(value)[0]))
 
+    def has_dict(self, value: Value) -> bool:
+        """True for a mapping whose keys may be absent, unlike those of a `Map` or a `TypedDict`."""
+        if not self._declared or not isinstance(value, Mapping):
+            return False
+        return not any(map(_has_fixed_keys, self._split(value)[0]))
+
     # --- Other readings ---
 
     def rival(self, item: Any, value: Value) -> str:
@@ -219,6 +225,10 @@ def _holds(kind: DeclaredType, value: Value) -> bool:
         case DeclaredRecord() | DeclaredMap():
             return isinstance(value, Mapping) and not is_collection
     return is_collection and isinstance(kind, DeclaredCollection)
+
+
+def _has_fixed_keys(kind: DeclaredType) -> bool:
+    return isinstance(kind, DeclaredRecord) or (isinstance(kind, DeclaredMap) and kind.is_library)
 
 
 def _part_type(kind: DeclaredType, key: Any) -> DeclaredType:

@@ -125,7 +125,7 @@ class PatternMatcher(Matcher):
             if not fitting:
                 return False
             found.add(fitting[0])
-        return len(found) == len(parts) or not _is_whole(item, value)
+        return len(found) == len(parts) or not _is_whole(item, value, place)
 
     def keys_named(
         self, keys: Iterable[Value], name: Json, place: Place = NOWHERE
@@ -162,6 +162,8 @@ class JsonPattern:
             return self if is_match else None
         whole = replace(self, node="")
         entry = replace(whole, item=OwnEntry({self.node: self.item}))
+        if not self.item and self.place.of_part(value).may_hold(self.item):
+            return entry.reading_for(value)  # An empty entry is not the lack of all entries.
         return whole.reading_for(value) or entry.reading_for(value)
 
     def __str__(self) -> str:
@@ -187,13 +189,14 @@ def _some_elements(item: Json, value: Value) -> list[Json] | None:
     return None
 
 
-def _is_whole(item: Json, value: Value) -> bool:
+def _is_whole(item: Json, value: Value, place: Place) -> bool:
     """True if a key that the item leaves out must be absent."""
     if isinstance(item, OwnEntry):
         return False
     if isinstance(value, TlaValue):
         return not item or isinstance(item, list) or "#map" in item
-    return isinstance(value, FrozenDict | FrozenBag) or isinstance(item, list)
+    is_dict = isinstance(value, FrozenDict) or place.has_dict(value)
+    return is_dict or isinstance(value, FrozenBag) or isinstance(item, list)
 
 
 def _parts_of(value: Value) -> Mapping[Value, Value]:

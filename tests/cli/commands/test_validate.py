@@ -195,7 +195,8 @@ def status_after_two_sights(quorate: Quorate, spec: str, seen: object) -> int:
         ({"any_of": [{"server1": 2}, {"server1": 1, "server2": 1}]}, 0),
         ({"server1": 2, "server2": 1}, 1),
         ({"server1": 1, "server2": 2}, 1),
-        ({"server2": 1}, 0),
+        ({"server2": 1}, 1),
+        ({}, 1),
         ({"server3": 1}, 1),
         ([1, 1], 1),
     ],
@@ -218,3 +219,48 @@ def test_an_addition_is_verified_in_the_entry_and_in_the_whole(
     entry = {"adds": [added]}
     seen = {"server1": entry, "server2": entry} if is_whole else entry
     assert status_after_two_sights(quorate, spec, seen) == status
+
+
+ONE_VARIABLE = """\
+from collections import Counter
+from typing import TypedDict
+from quorate.language import Map, Node, Nodes, Spec, action, each
+
+class Pair(TypedDict):
+    a: int
+    b: int
+
+class One(Spec):
+    servers: Nodes
+    seen{declared}
+
+    @action
+    def see(self, server: Node):
+        one = {one}
+        self.seen{change}
+"""
+NESTED = ": Map[Node, dict[Node, int]] = each({})"
+
+
+@pytest.mark.parametrize("one", ["1", "eval('1')"])
+@pytest.mark.parametrize(
+    ("declared", "change", "group", "wrong", "right"),
+    [
+        (": dict[Node, int] = {}", "[server] = one", "global", {}, {"server1": 1}),
+        (": dict[int, int] = {0: 0}", "[1] = one", "global", {"1": 1}, {"0": 0, "1": 1}),
+        (": Counter[Node] = Counter()", "[server] = one", "global", {}, {"server1": 1}),
+        (": Map[Node, int] = each(0)", "[server] = one", "global", {"server1": 0}, {}),
+        (": Pair = Pair(a=0, b=0)", " = Pair(a=one, b=0)", "global", {"a": 0}, {"a": 1}),
+        (NESTED, "[server][server] = one", "state", {}, {"server1": 1}),
+        (": dict[Node, set[Node]] = {}", ".clear()", "state", [], None),
+    ],
+)
+def test_left_out_keys_mean_the_same_with_and_without_compilation(
+    quorate, one, declared, change, group, wrong, right
+) -> None:
+    write(Path(), "one.py", ONE_VARIABLE.format(declared=declared, change=change, one=one))
+    for seen, status in ((wrong, 1), (right, 0)):
+        line = {"event": "see", "node": "server1", group: {"seen": seen}}
+        write(Path(), "seen.ndjson", json.dumps(line))
+        ran = quorate("validate", "seen.ndjson", "--model", "one.py", "--set", "servers=2")
+        assert ran.status == status, ran

@@ -160,7 +160,7 @@ def test_so_it_does_for_an_argument(told):
         ("numbered", {"1": 0}),
         ("some_record", variant("Ping", {"term": 1})),
         ("some_member", "LEADER"),
-        ("by_name", {"any_of": [{"a": [1, {"term": 1}], "b": 0}, {}]}),
+        ("by_name", {"any_of": [{"a": [1, {"term": 1}], "b": 0}, {"a": {"length": 2}}]}),
     ],
 )
 def test_it_has_no_doubt_where_the_type_or_the_name_decides(name, item):
