@@ -12,7 +12,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import Node, State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff
-from quorate.traces.display.changes import change_texts
+from quorate.traces.display.contrasts import net_elements
 from quorate.traces.display.edits import edits
 from quorate.traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text
 from quorate.traces.display.glossary import ANY_STEP, RECEIVERS
@@ -288,7 +288,9 @@ def _short_change(changes: Sequence[FieldDiff]) -> str:
     """The text of a single, short change of a value or a collection; empty for others."""
     match changes:
         case [change] if change.elements:
-            text = f"{change.field} {', '.join(map(str, change_texts(change)))}"
+            lost, gained = net_elements(change)
+            words = [f"loses {item}" for item in lost] + [f"gains {item}" for item in gained]
+            text = f"{change.field} {', '.join(words)}"
         case [change] if len(change.right) == 1:
             text = f"{change.field} = {change.right[0]}"
         case _:
