@@ -521,10 +521,11 @@ class _CodeReplay:
             reason = f"{agree}, but the adapter does not control what happens by itself"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         evaluator = semantics_of(self.ir, self.universe)
-        guards = None if self.instance is None else GuardTrials(self.instance)
+        is_assumed = None if self.instance is None else GuardTrials(self.instance).is_assumed
         loop = LassoCycle(trace, evaluator, self.ir)
+        tester = LassoExitTester(loop, run, evaluator, Assumptions.of(adapter), is_assumed)
         try:
-            LassoExitTester(loop, run, evaluator, Assumptions.of(adapter), guards).require_fair()
+            tester.require_fair()
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
         result = self._equal(run, shown, last)

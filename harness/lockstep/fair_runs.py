@@ -6,7 +6,7 @@ the spec lacks, does not stay in the loop, although every state so far has agree
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -25,7 +25,6 @@ from quorate.traces.trace import Outcome
 
 from ..adapter import RunningTimer
 from ..assumptions import Assumptions
-from ..false_guards import GuardTrials
 from .session_run import BY_ENVIRONMENT, UNAIMED, ReplayStopped, SessionRun
 from .torn_steps import steps_from
 
@@ -38,8 +37,8 @@ class LassoExitTester:
     run: SessionRun
     evaluator: IREvaluator | OutlineSemantics
     assumptions: Assumptions
-    guards: GuardTrials | None = None
-    """Without them, only an assumption about a whole action or kind exempts a step."""
+    is_assumed: Callable[[Assumptions, State, Label], bool] | None = None
+    """Tells if a trusted guard is false. Without it, only whole actions and kinds are trusted."""
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
@@ -112,7 +111,7 @@ class LassoExitTester:
 
     def _breaks_assumption(self, state: State, label: Label) -> bool:
         """True if a trusted guard is false. The other guards of the step are up to the code."""
-        return self.guards is not None and self.guards.is_assumed(self.assumptions, state, label)
+        return self.is_assumed is not None and self.is_assumed(self.assumptions, state, label)
 
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
