@@ -126,7 +126,7 @@ def _limits(
 
 
 def _configuration(model: Model, case: ReportedInstance) -> tuple[str, bool]:
-    """What an instance depends on beside its parameters. A `.cfg` may even name other actions."""
+    """The configuration and the view of an instance. A `.cfg` may even name other actions."""
     own = model.for_instance(case.judged.instance)
     return own.origin, own.instance(case.judged.instance).view
 
