@@ -38,8 +38,7 @@ _ENTRY = re.compile(
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept
 _UNFINISHED = ".new-"
 _said: set[Path] = set()  # folders
-_unswept: dict[Path, int] = {}  # by folder: bytes that this process wrote since it last looked
-_SWEEPS = 64  # looks at a folder while a process writes as much as the limit
+_SWEEPS = 64  # looks at a folder, on average, while as much as the limit is written
 _STALE = 3600.0  # seconds after which an unfinished file has been left behind
 
 
@@ -100,12 +99,10 @@ def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
         if not quietly:
             _say(path.parent, error)
         return
-    # A look takes time for every entry, so one at each write would be quadratic.
-    unswept = _unswept.get(path.parent, LIMIT) + len(content)
-    if unswept > LIMIT // _SWEEPS:
+    # A look takes time for every entry. Processes share no count of bytes, so names draw lots.
+    lot = int.from_bytes(hashlib.sha256(path.name.encode()).digest()) % LIMIT
+    if lot < len(content) * _SWEEPS:
         _shrink(path.parent)
-        unswept = 0
-    _unswept[path.parent] = unswept
 
 
 def read_sealed(path: Path) -> bytes | None:

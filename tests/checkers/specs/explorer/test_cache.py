@@ -40,15 +40,15 @@ def test_what_was_not_used_for_longest_goes(tmp_path: Path) -> None:
     assert set(tmp_path.iterdir()) == {old[0], old[2], new}
 
 
-def test_a_process_looks_at_the_folder_at_first_and_then_as_it_fills(
+def test_looks_at_the_cache_follow_the_bytes_that_are_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     looks: list[Path] = []
     monkeypatch.setattr(cache, "LIMIT", 640 * SIZE)
     monkeypatch.setattr(cache, "_shrink", looks.append)
-    for number in range(23):
-        put(tmp_path, number)
-        assert len(looks) == 1 + number // 11
+    for number in range(320):
+        put(tmp_path / str(number), number)  # as new to this process as to each job of `ci`
+    assert 16 < len(looks) < 48
 
 
 def test_kernels_are_entries_too(tmp_path: Path) -> None:
