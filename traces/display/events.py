@@ -56,46 +56,64 @@ def events_of(
     """The events of a trace, with its failing step and, if asked for, its `forbidden` one.
 
     A step is at its actor in the trace's roles, else at the receiver of its message, else at its
-    first node. A message that does not name its sender comes from the process whose step sent it.
+    first node. A message comes from the process whose step sent it. But a first node is only a
+    guess, so a sender that the message names wins, unless a delivery to a node has sent it.
     """
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
     labels += [trace.meta.forbidden] if forbidden and trace.meta.forbidden else []
     roles = trace.meta.roles
     data = roles.get(DATA, "").split()
     named = [_without_data(label, data) for label in with_named_nodes(trace, labels)]
-    found = events(labels if participants else named, participants)
-    anyone = roles.get(ANY_STEP, SYSTEM)
-    has_messages = any(label.kind in OF_MESSAGES for label in labels)
-    sent = copies_sent_in(trace, labels) if has_messages else [None] * len(labels)
-    for at, (label, event) in enumerate(zip(labels, found, strict=True)):
-        source = event.source
-        target = event.target
-        if target == SYSTEM and label.kind in OF_MESSAGES and message_of(label) is not None:
-            source = source or SYSTEM
+    inferred = events(labels if participants else named, participants)
+    found: list[DiagramEvent] = []
+    for at, origin in enumerate(_origins(trace, labels)):
+        label = labels[at]
+        event = inferred[at]
+        sending = None if origin is None else found[origin]
         actor = _actor(roles.get(label.action), named[at])
-        step = None if _route(label) else sent[at]
-        while step and labels[step - 1].kind is Kind.DUPLICATE:  # A copy has the same sender.
-            step = sent[step - 1]
-        if target == SYSTEM and not (actor or participants):
-            actor = _receiver(roles, label, named[at], found[step - 1].target if step else None)
-            if step and not actor and _is_reply(label, event, found[step - 1]):
+        if event.target == SYSTEM and not (actor or participants):
+            actor = _receiver(roles, label, named[at], sending.target if sending else None)
+            if sending and not actor and _is_reply(label, event, sending):
                 actor = event.source
-        if target != SYSTEM:
-            target = target if participants else actor or target
-        elif roles and label.kind in OF_THE_NETWORK and not (actor or message_of(label)):
-            target = "network"
+        if event.target == SYSTEM:
+            target = actor or _default_actor(roles, label, named[at])
         else:
-            target = actor or _actor(roles.get(WITHOUT_NODE + label.action), named[at]) or anyone
-        if step and source and (source == SYSTEM or not (participants or _has_sender(label))):
-            source = found[step - 1].target
-        elif step and not participants and _is_passed_on(labels[step - 1], label):
-            hop = found[step - 1].target
-            source = source if hop in (anyone, target) else hop
-        elif source == SYSTEM:
-            source = anyone if event.source else None
+            target = event.target if participants else actor or event.target
+        is_guess = origin is None or not _is_delivery_to_node(inferred[origin])
+        is_named = bool(participants) or (is_guess and _has_sender(label))
+        is_open = event.source == SYSTEM or (event.target == SYSTEM and not event.source)
+        if sending and (is_open or not is_named):
+            source: str | None = sending.target
+        else:
+            source = roles.get(ANY_STEP, SYSTEM) if event.source == SYSTEM else event.source
         text = event.text if participants else step_text(label)
-        found[at] = DiagramEvent(target, text, event.kind, None if source == target else source)
+        found.append(DiagramEvent(target, text, event.kind, None if source == target else source))
     return found
+
+
+def _origins(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
+    """For each label, the index of the one that sent its message, or the original of its copy."""
+    if not any(label.kind in OF_MESSAGES for label in labels):
+        return [None] * len(labels)
+    found: list[int | None] = []
+    for label, step in zip(labels, copies_sent_in(trace, labels), strict=True):
+        if step is None or label.kind not in OF_MESSAGES or _route(label):
+            found.append(None)
+        else:
+            found.append(found[step - 1] if labels[step - 1].kind is Kind.DUPLICATE else step - 1)
+    return found
+
+
+def _is_delivery_to_node(event: DiagramEvent) -> bool:
+    return event.kind is Kind.DELIVER and event.target != SYSTEM
+
+
+def _default_actor(roles: Mapping[str, str], label: Label, without_data: Label) -> str:
+    """The process of a step that has no actor, receiver or node."""
+    if roles and label.kind in OF_THE_NETWORK and not message_of(label):
+        return "network"
+    role = roles.get(WITHOUT_NODE + label.action)
+    return _actor(role, without_data) or roles.get(ANY_STEP, SYSTEM)
 
 
 def _actor(role: str | None, label: Label) -> str | None:
@@ -140,17 +158,6 @@ def _nodes_in_message(label: Label) -> dict[str, Value]:
 
 def _has_sender(label: Label) -> bool:
     return any(name in SENDERS for name, _ in (*label.parameters, *fields_of(message_of(label))))
-
-
-def _is_passed_on(earlier: Label, label: Label) -> bool:
-    """True if a delivery has sent a message that still names the sender of the delivered one."""
-    if earlier.kind is not Kind.DELIVER or label.kind not in OF_MESSAGES:
-        return False
-    old, new = (
-        {name: value for name, value in fields_of(message_of(step)) if name in SENDERS}
-        for step in (earlier, label)
-    )
-    return old == new and any(isinstance(value, Node | str) for value in new.values())
 
 
 def _without_data(label: Label, sets: Container[str]) -> Label:
