@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import statistics
 import sys
 import time
@@ -19,6 +20,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from quorate.support import programs
+from quorate.support.system import memory_folder
 
 from .planting import (
     EXAMPLES,
@@ -57,14 +59,18 @@ def _ci(
 ) -> tuple[int, list[Any], float]:
     """The exit status, the results for implementations, and the seconds."""
     quorate = str(Path(sys.executable).with_name("quorate"))
-    with programs.scratch_folder() as folder:
+    # Without a time limit, the speed of the disk changes no result, and its syncs only cost time.
+    with programs.scratch_folder(parent=memory_folder() if setup.is_patient else None) as folder:
         copy = planted(project, mistake, folder)
         begun = time.perf_counter()
+        environment = dict(os.environ)
         if setup.is_patient:
             lift_time_limit(copy)
+            environment["TMPDIR"] = str(folder)
         if setup.has_keys:
             declare_keys(copy)
-        ran = programs.run([quorate, "ci", "--no-cache", "--json", "-", *options], cwd=copy)
+        command = [quorate, "ci", "--no-cache", "--json", "-", *options]
+        ran = programs.run(command, cwd=copy, env=environment)
     results = json.loads(ran.stdout or "{}").get("implementations", [])
     return ran.returncode, results, time.perf_counter() - begun
 
