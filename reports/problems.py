@@ -28,7 +28,7 @@ PROVISOS = {
     OmissionKind.CONSTRAINT: "as far as a constraint let the search go",
     OmissionKind.TRUSTED_SYMMETRY: "if its SYMMETRY is sound",
     OmissionKind.TRUSTED_VIEW: "if its VIEW is sound",
-    OmissionKind.KEPT_VOLATILE: "although no crash resets the volatile {}",
+    OmissionKind.KEPT_VOLATILE: "although no crash was seen to reset the volatile {}",
 }
 """The limits that can hide reachable states from a search, with their clause in a verdict."""
 _NODES_PASS = "code satisfies the claims that were judged, in every run that was tried"

@@ -275,11 +275,6 @@ class Model(abc.ABC):
         return {}
 
     @property
-    def may_keep_volatile(self) -> bool:
-        """True if the spec has crashes, and `volatile` variables that they may fail to reset."""
-        return False
-
-    @property
     def is_in_notebook(self) -> bool:
         """True if the spec is defined in a cell, beside which no manifest can stand."""
         return False

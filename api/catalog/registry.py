@@ -31,7 +31,6 @@ from quorate.language.declare.processes import ProcessExpansion, expansion_of
 from quorate.language.declare.temporal import fairness_of, refined_claims
 from quorate.language.implicit_parameters import with_parameters
 from quorate.language.instance import Instance, instantiate, require_annotations
-from quorate.language.kept_volatile import may_keep_volatile
 from quorate.language.schema.shape import flaws_of, parameter_attributes, shape_of
 from quorate.language.spec import Spec
 from quorate.support.errors import UsageError
@@ -130,11 +129,6 @@ class ClassModel(AnyModel):
         if file.is_dir() or file.suffix != ".py":
             return "is not the name of a Python file (*.py)"
         return None
-
-    @property
-    def may_keep_volatile(self) -> bool:
-        """See `Model`."""
-        return may_keep_volatile(self.flawed)
 
     @property
     def is_in_notebook(self) -> bool:

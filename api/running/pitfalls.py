@@ -2,19 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 from quorate.checkers.result import CheckResult, Verdict
-from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.declare.members import node_class_of
-from quorate.language.kept_volatile import kept_volatile
-from quorate.language.outline import class_machine_of
-from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.traces.trace import Setting
 
 from ..catalog.model import Model
-from .instances import under_python
 
 PITFALLS = (
     OmissionKind.HARMLESS_FLAW,
@@ -25,15 +19,11 @@ PITFALLS = (
 """The kinds of limit that are shown in full, as warnings."""
 
 
-def pitfalls(
-    model: Model, parameters: Mapping[str, Setting], flaws: Sequence[str], result: CheckResult
-) -> Iterator[Omission]:
-    """The omissions of these kinds."""
+def pitfalls(model: Model, flaws: Sequence[str], result: CheckResult) -> Iterator[Omission]:
+    """The omissions of these kinds that the result does not have yet."""
     yield from _shared_classes(model)
     if flaws and result.verdict is Verdict.HOLDS:
         yield _harmless(flaws, result)
-    if not any(violation.trace for violation in result.violations):
-        yield from _kept_volatile(model, parameters, flaws, result)
     if result.recounted:
         yield OmissionKind.OTHER_COUNTS.of(result.recounted)
 
@@ -47,26 +37,6 @@ def _harmless(flaws: Sequence[str], result: CheckResult) -> Omission:
     if felt := result.bounds_felt():
         advice = f"it may need what a bound leaves out: {'; '.join(felt)}"
     return OmissionKind.HARMLESS_FLAW.of(f"{subject} nothing {scope}; {advice}")
-
-
-def _kept_volatile(
-    model: Model, parameters: Mapping[str, Setting], flaws: Sequence[str], result: CheckResult
-) -> Iterator[Omission]:
-    if not model.may_keep_volatile:
-        return
-    try:
-        machine = class_machine_of(under_python(model, parameters, tuple(flaws)).ir)
-    except (SpecErrors, UsageError):  # A warning must not cost the verdict of compiled code.
-        return
-    taken = {action for action, count in result.coverage.items() if count}
-    if not result.coverage and machine.program.parameters.get("max_crashes") != 0:
-        taken = set(machine.rules.actions)  # A solver counts no steps.
-    if names := kept_volatile(machine, taken):
-        yield OmissionKind.KEPT_VOLATILE.of(
-            ", ".join(f"`{name}`" for name in names),
-            "`lose_volatile(node)` resets only dicts whose keys are nodes; "
-            "reset other state in the crash or the recovery",
-        )
 
 
 def _shared_classes(model: Model) -> Iterator[Omission]:

@@ -311,7 +311,7 @@ def _limits(
     model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> Iterator[Omission]:
     yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
-    yield from pitfalls(model, parameters, settings.flaws, result)
+    yield from pitfalls(model, settings.flaws, result)
     if result.not_compiled:
         yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
     bound = {name: value for name, value in parameters.items() if name not in result.any_value}

@@ -75,6 +75,8 @@ class SpecProgram:
         self.sorts, self.parameters = node_sets(declared, values, lambda _: False)
         self.hints = AnnotationReader(with_flaws(spec), self.parameters, self._copied)
         self.inferred = inferred
+        self.lost: set[str] = set()
+        """The variables that `lose_volatile` has reset since this set was last cleared."""
         self._computed: dict[int, Any] = {}
         errors = list(overridden(self.spec))
         self.methods = tuple(methods_of(self.spec, errors))
@@ -259,16 +261,14 @@ class SpecProgram:
             initial = self.initial([name])[name]
             keys = _node_keys(one.declared, initial)
             if node is None and not keys:
+                self.lost.add(name)
                 setattr(live, name, initial)
             elif node is not None and node in keys:
+                self.lost.add(name)
                 if node in initial:
                     getattr(live, name)[node] = initial[node]
                 else:
                     getattr(live, name).pop(node, None)
-
-    def node_keys(self, name: str) -> Sequence[Node]:
-        """The keys of a variable that is a map over nodes; none for another variable."""
-        return _node_keys(self.variables[name].declared, self.initial([name]).get(name))
 
     @cached_property
     def nodes(self) -> dict[str, tuple[Node, ...]]:

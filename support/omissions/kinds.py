@@ -34,7 +34,7 @@ class OmissionKind(BaseKind):
     FLAW = _LIMIT, "the flaws: {}"
     HARMLESS_FLAW = _LIMIT, "{}"
     SHARED_NODE_CLASS = _LIMIT, "{}"
-    KEPT_VOLATILE = _LIMIT, "no crash resets the volatile {}"
+    KEPT_VOLATILE = _LIMIT, "no crash was seen to reset the volatile {}"
     OTHER_COUNTS = _LIMIT, "{}"
     NOT_COMPILED = _LIMIT, "compiled code, as the spec is {}"
     LATE_GUARD = (

@@ -32,7 +32,7 @@ class Store(CrashRestart[Server]):
     def few(self):
         return len(self.stored) <= 1
 """
-NAMED = "no crash resets the volatile `stored`"
+NAMED = "no crash was seen to reset the volatile `stored`"
 AS_DICT = SPEC.replace("set[Server] = volatile(set())", "dict[Server, int] = volatile({})").replace(
     "stored.add(n)", "stored[n] = 1"
 )
@@ -52,6 +52,25 @@ KEPT = {
     ),
     "a process": SPEC.replace("@action\n    def", "@process\n    async def"),
     "a crash that loses nothing": AS_DICT.replace("CrashRestart[Server]", "Spec") + OWN_CRASH,
+    "another step loses it": f"""{SPEC}
+    @action
+    def resign(self):
+        self.lose_volatile()
+    """,
+    "a recovery only reads it": f"""{SPEC}
+    knows: bool = False
+    def recover(self, node: Server):
+        self.knows = node in self.stored
+    """,
+    "a step of no node reads it": f"""{SPEC}
+    done: bool = False
+    @action
+    def decide(self):
+        self.done = bool(self.stored)
+    """,
+    "its keys do not crash": AS_DICT.replace("[Server, int]", "[Client, int]")
+    .replace("n: Server", "n: Server, c: Client")
+    .replace("stored[n]", "stored[c]"),
 }
 RIGHT = {
     "a dict": AS_DICT,
@@ -65,30 +84,13 @@ RIGHT = {
         super().crash_node(node)
         self.stored = set()
     """,
-    "its own crash is switched off": f"""{SPEC}
-    may_fail: bool = parameter(False)
+    "it has a crash of its own": f"""{SPEC}
     @crash
     def fail(self):
-        require(self.may_fail)
         self.lose_volatile()
     """,
-    "of a coordinator": f"""{SPEC}
-    done: bool = volatile(False)
-    @action
-    def decide(self):
-        self.done = bool(self.stored)
-    """,
-    "of a coordinator that names a node": f"""{AS_DICT}
-    votes: set[Server] = volatile(set())
-    @action
-    def collect(self, n: Server):
-        self.votes.add(n)
-    """,
-    "of clients": f"""{AS_DICT}
-    served: dict[Client, bool] = volatile(each(False))
-    @action
-    def serve(self, n: Server, c: Client):
-        self.served[c] = self.up[n]
+    "it never leaves its initial value": f"""{AS_DICT}
+    spare: dict[Server, bool] = volatile(each(False))
     """,
     "no crashes": f"{SPEC}\n    max_crashes: int = parameter(0)",
 }
@@ -101,14 +103,16 @@ def told(quorate, spec: str, *options: str) -> str:
     return " ".join(ran.out.split())
 
 
+@pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("case", KEPT)
-def test_check_names_the_variable(quorate, case):
-    assert NAMED in told(quorate, KEPT[case])
+def test_check_names_the_variable(quorate, case, engine):
+    assert NAMED in told(quorate, KEPT[case], "--engine", engine)
 
 
+@pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("case", RIGHT)
-def test_check_is_silent_on_a_right_spec(quorate, case):
-    assert "no crash resets" not in told(quorate, RIGHT[case])
+def test_check_is_silent_on_a_right_spec(quorate, case, engine):
+    assert "volatile" not in told(quorate, RIGHT[case], "--engine", engine)
 
 
 @pytest.mark.parametrize("engine", ["python", "induction"])

@@ -1,0 +1,61 @@
+"""Finds the variables that the crashes of a class reset, by taking them in a sample of states."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from itertools import islice
+
+from quorate.support.limits import Deadline, LimitReached
+
+from .cpython.machine import SpecMachine
+from .cpython.rules import ActionRule
+from .cpython.snapshots import Snapshot
+from .values.labels import Trap, Trapped
+
+_MOST_STATES = 1_000
+_MOST_SECONDS = 2.0  # of the processor
+
+
+def seen_reset(machine: SpecMachine, actions: Sequence[str], wanted: set[str]) -> set[str]:
+    """The variables that these actions were seen to change or lose. It stops at all `wanted`."""
+    seen: set[str] = set()
+    deadline = Deadline().within_work(_MOST_SECONDS)
+    with suppress(LimitReached, Trapped), machine.entered(), machine.until(deadline):
+        for state in islice(_states(machine), _MOST_STATES):
+            for action in actions:
+                seen.update(_reset_by(machine, machine.rules.actions[action], state))
+            if seen >= wanted:
+                break
+    return seen
+
+
+def _states(machine: SpecMachine) -> Iterator[Snapshot]:
+    """The reachable states, in random runs that each go on from some state that was passed over."""
+    chance = random.Random(0)
+    known: set[Snapshot] = set()
+    waiting: list[Snapshot] = []
+    ends = machine.initial_states()
+    while True:
+        new = [end for end in dict.fromkeys(ends) if not (isinstance(end, Trap) or end in known)]
+        known.update(new)
+        waiting += new
+        if not waiting:
+            return
+        state = waiting.pop(-1 - chance.randrange(len(new or waiting)))
+        yield state
+        ends = [step.target for step in machine.steps(state)] if machine.allowed(state) else []
+
+
+def _reset_by(machine: SpecMachine, rule: ActionRule, state: Snapshot) -> Iterator[str]:
+    lost = machine.program.lost
+    for binding in machine.arguments(rule).bindings(state):
+        lost.clear()
+        for step in machine.taken(rule, state, binding):
+            if isinstance(step.target, Trap):
+                continue
+            yield from lost
+            before = machine.shown(state)
+            values = zip(machine.variables, before, machine.shown(step.target), strict=True)
+            yield from (name for name, old, new in values if old != new)
