@@ -46,7 +46,6 @@ _OF_CLASSES = (
     "own_bounds",
     "lifts",
     "measures",
-    "survivors",
 )
 
 SMALL = 1_000
@@ -477,7 +476,7 @@ class Manifest:
     def instance_for(self, implementation: str) -> str:
         """The instance that an implementation names, or else the first that is to hold."""
         named = (x.instance for x in self.implementations if x.name == implementation)
-        holding = (x.name for x in self.instances if x.expected != "violated")
+        holding = (x.name for x in self.instances if x.expected == "holds")
         return next(filter(None, (*named, *holding)), "")
 
     def driven_on(self, code: ImplementationEntry) -> InstanceEntry:

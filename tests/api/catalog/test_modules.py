@@ -244,6 +244,19 @@ def test_a_wrong_manifest(check, old, new, message):
     assert message in ran.err
 
 
+def test_a_manifest_may_explain_the_mutants_of_a_module():
+    with open("manifest.toml", "a") as manifest:
+        manifest.write('[[survivors]]\nwithin = "Take"\ntext = "Careful"\nbecause = "so"\n')
+    (entry,) = find("Lock.tla").manifest.explained_mutants()
+    assert entry.within == "Take"
+
+
+def test_code_is_not_held_to_a_configuration_that_is_to_end_in_an_error():
+    failing = 'name = "wrong"\ncfg = "Hasty.cfg"\nexpected = "error"\nviolates = "Exclusive"'
+    edit("manifest.toml", 'name = "two"', f'{failing}\n[[instances]]\nname = "two"')
+    assert find("Lock.tla").for_code().source.cfg_file.name == "Lock.cfg"
+
+
 def test_what_needs_a_class_says_so_in_one_line(quorate, check):
     trace = check("--cfg", "Hasty.cfg").json["violations"][0]["trace"]
     Path("history.jsonl").write_text("")
