@@ -116,6 +116,8 @@ def _named(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[object, boo
         yield arguments[1], True
     elif event == "subprocess.Popen":  # A script that an adapter starts.
         words = arguments[1] if isinstance(arguments[1], list) else ()
-        yield from ((word, False) for word in words if str(word).endswith(SOURCES))
+        folder = os.fsdecode(arguments[2] or os.curdir)
+        scripts = (word for word in map(str, words) if word.endswith(SOURCES))
+        yield from ((os.path.join(folder, script), False) for script in scripts)
     else:
         yield arguments[0] or os.curdir, False

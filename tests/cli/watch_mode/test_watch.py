@@ -127,6 +127,16 @@ def test_an_input_that_is_saved_during_the_run_starts_another(quorate):
         assert "log.txt changed" in watcher.until(AGAIN)
 
 
+@pytest.mark.parametrize("folder", [None, "specs", b"specs", Path("specs")])
+def test_a_script_is_followed_in_the_folder_where_it_runs(monkeypatch, tmp_path, folder):
+    monkeypatch.chdir(tmp_path)
+    uses = []
+    start = "python", ["python", "server.py"], folder, None
+    _FileAccessRecorder(uses.append, ()).hear("subprocess.Popen", start)
+    script = "specs/server.py" if folder else "server.py"
+    assert [use.path for use in uses] == [os.path.abspath(script)]
+
+
 def test_a_module_is_followed_whose_bytecode_lies_elsewhere(monkeypatch, tmp_path):
     monkeypatch.setattr(sys, "pycache_prefix", str(tmp_path / "bytecode"))
     source = str(tmp_path / "helper.py")
