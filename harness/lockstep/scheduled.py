@@ -307,7 +307,7 @@ class ScheduledSession:
         return self._now.result
 
     def __getattr__(self, name: str) -> Any:
-        if name not in ("effects", "looked_at") or not self._now.driver.has(name):
+        if name not in ("effects", "looked_at", "running_timers") or not self._now.driver.has(name):
             raise AttributeError(name)
         return lambda: self._now.run(partial(self._now.driver.call, name))
 

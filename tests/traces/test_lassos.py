@@ -95,6 +95,8 @@ def test_an_engine_s_wrong_lasso_is_an_internal_error():
         (AROUND, Code(polls=True), "inconclusive", "goes on: receive() in state 2"),
         (AROUND, Unforked(polls=True), "inconclusive", "`fork`"),
         (AROUND, Code(alarm=True), "inconclusive", "the timer alarm of sender"),
+        (AROUND, Code(alarm=True, control=Control.SCHEDULED), "inconclusive", "the timer alarm"),
+        (AROUND, Code(control=Control.SCHEDULED), "reproduced", "twice around"),
         (AROUND, Code(shows=("flying",)), "inconclusive", "shows nothing that arrives reads"),
         (AROUND, Code(control=Control.CLIENT_ONLY), "inconclusive", "by itself"),
         (STOPS, Code(tries=1), "reproduced", "no further step"),
