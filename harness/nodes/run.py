@@ -137,6 +137,8 @@ class NodeRun:
         if envelope.stream is None and not is_fifo:
             return envelope
         waiting = self.links[envelope.sender, envelope.to].values()
+        if self._is_ordered and envelope.stream is not None:  # Two nodes may have many connections.
+            return next(other for other in waiting if other.stream is not None)
         return next(other for other in waiting if other.stream == envelope.stream)
 
     def take(self, step: NodeStep) -> bool:

@@ -50,8 +50,8 @@ def ask(run, random, preferred):
     return NodeStep(EventKind.REQUEST, "a", request=Request(run.next_request, "begin", {}))
 
 
-def simulated(options, seed, crashing=()):
-    run = started(options)
+def simulated(options, seed, crashing=(), cluster=None):
+    run = started(options, cluster)
     mortal = frozenset(crashing)
     world = Environment(timeout=150, crashing=mortal, returning=mortal, request=ask)
     random = Random(seed)
@@ -115,6 +115,25 @@ def test_random_runs_and_any_parts_of_them_have_exactly_the_allowed_faults(optio
         in_parts.update(faults_in(repeated(options, part)))
     assert at_random == set(faults.split())
     assert in_parts <= at_random
+
+
+class Callers(Beacons):
+    """Each message has a connection of its own."""
+
+    def handle(self, event):
+        reaction = super().handle(event)
+        reaction.sent = [sent._replace(stream=sent.message) for sent in reaction.sent]
+        return reaction
+
+
+@pytest.mark.parametrize("needs", [[], ["order"], ["order", "no_loss"]])
+def test_order_also_holds_between_the_connections_of_two_nodes(needs):
+    faults = set()
+    for seed in range(by_depth(10, 100)):
+        run = simulated({"needs": needs}, seed, cluster=Callers())
+        assert any(recorded.event.kind is EventKind.DELIVER for recorded in run.history)
+        faults.update(faults_in(run))
+    assert ("overtaking" in faults) == (not needs)
 
 
 @pytest.mark.parametrize("options", [{}, {"connections": True}, {"tick": 7, "leases": True}])
