@@ -32,7 +32,7 @@ def seen_reset(machine: SpecMachine, actions: Sequence[str], wanted: set[str]) -
 
 
 def _states(machine: SpecMachine) -> Iterator[Snapshot]:
-    """The reachable states, in random runs that each go on from some state that was passed over."""
+    """The states within the constraint, in random runs that go on from a state passed over."""
     chance = random.Random(0)
     known: set[Snapshot] = set()
     waiting: list[Snapshot] = []
@@ -44,8 +44,10 @@ def _states(machine: SpecMachine) -> Iterator[Snapshot]:
         if not waiting:
             return
         state = waiting.pop(-1 - chance.randrange(len(new or waiting)))
-        yield state
-        ends = [step.target for step in machine.steps(state)] if machine.allowed(state) else []
+        ends = []
+        if machine.allowed(state):
+            yield state
+            ends = [step.target for step in machine.steps(state)]
 
 
 def _reset_by(machine: SpecMachine, rule: ActionRule, state: Snapshot) -> Iterator[str]:

@@ -103,7 +103,8 @@ def cached_verdict(
     has_trap = any(violation.kind in TRAP_KINDS for violation in entry.check.violations)
     shows_places = result.unreduced or has_trap
     holds = result.verdict is Verdict.HOLDS
-    shows_names = shows_places or result.proposed_bounds or result.assumed or not holds
+    has_kept = any(each.kind is OmissionKind.KEPT_VOLATILE for each in result.omissions)
+    shows_names = shows_places or result.proposed_bounds or result.assumed or has_kept or not holds
     if shows_names and entry.meaning.names != meaning.names:
         return None
     if shows_places and entry.meaning.places != meaning.places:

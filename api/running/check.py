@@ -24,7 +24,6 @@ from ..folders import DEFAULT_TRACE_DIR
 from ..observer import notify
 from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
-from .follow_ups.volatile import with_kept_volatile
 from .instances import build, runnable, under_python
 from .results import CheckReport, command_line, finished
 
@@ -78,7 +77,6 @@ def run(
         result = within_specification(result, instance, seconds)
         result = without_excluded_runs(result, instance, seconds)
         result = with_hidden_witnesses(result)
-    result = with_kept_volatile(result, instance)
     if result.growth:
         from .follow_ups.bounds import with_safe_bounds  # Most checks need neither of these.
 

@@ -39,6 +39,7 @@ from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..folders import DEFAULT_TRACE_DIR
 from .engines import EXPLORE, INFER, OF_SEARCH, CheckLimits
+from .follow_ups.volatile import with_kept_volatile
 from .instances import build
 from .pitfalls import pitfalls
 from .saving import file_name, save
@@ -122,6 +123,7 @@ def finished(
             trace = dataclasses.replace(trace, meta=meta)
         return dataclasses.replace(violation, trace=trace)
 
+    result = with_kept_volatile(result, instance)
     result = dataclasses.replace(
         result,
         violations=tuple(map(signed, result.violations)),

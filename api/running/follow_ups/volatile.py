@@ -6,11 +6,11 @@ rest on state that its author takes to be lost.
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from quorate.checkers.result import CheckResult
 from quorate.language.base.kinds import Durability, Kind
 from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Action, Apply, Const, Expr, Op, Require
+from quorate.language.ir.types import IntType
 from quorate.language.ir.walk import state_written
 from quorate.language.outline import SpecOutline, class_machine_of
 from quorate.support.omissions import OmissionKind
@@ -26,26 +26,40 @@ def with_kept_volatile(result: CheckResult, instance: Instance) -> CheckResult:
     ir = instance.ir
     volatile = [each.name for each in ir.variables if each.durability is Durability.VOLATILE]
     is_refuted = any(violation.trace for violation in result.violations)
-    if is_refuted or result.interrupted or not (volatile and _has_crashes(result, instance)):
+    if is_refuted or result.interrupted or not volatile:
         return result
-    faults = [action for action in ir.actions if action.kind in (Kind.CRASH, Kind.RESTART)]
-    if isinstance(ir, SpecOutline):
+    faults = [
+        action
+        for action in ir.actions
+        if action.kind in (Kind.CRASH, Kind.RESTART) and _may_happen(action, result)
+    ]
+    if not any(action.kind is Kind.CRASH for action in faults):
+        return result
+    if not isinstance(ir, SpecOutline):
+        reset = {name for action in faults for name in state_written(action.body)}
+    elif result.stopped_by:  # The limit may have ended a step that never returns.
+        return result
+    else:
         from quorate.language.resets import seen_reset  # Compiled specs need no machine.
 
         names = [action.name for action in faults]
         with ir.semantics.guard():
             reset = seen_reset(class_machine_of(ir), names, set(volatile))
-    else:
-        reset = {name for action in faults for name in state_written(action.body)}
     kept = ", ".join(f"`{name}`" for name in volatile if name not in reset)
-    if not kept:
-        return result
-    limit = OmissionKind.KEPT_VOLATILE.of(kept, _ADVICE)
-    return replace(result, omissions=(*result.omissions, limit))
+    return result.omitting(OmissionKind.KEPT_VOLATILE.of(kept, _ADVICE)) if kept else result
 
 
-def _has_crashes(result: CheckResult, instance: Instance) -> bool:
-    crashes = [action.name for action in instance.ir.actions if action.kind is Kind.CRASH]
-    if result.coverage:
-        return any(map(result.coverage.get, crashes))
-    return bool(crashes) and instance.parameters.get("max_crashes") != 0  # A solver counts no step.
+def _may_happen(action: Action, result: CheckResult) -> bool:
+    """True if it was taken or, where steps were skipped or not counted, its guards may hold."""
+    if action.name in result.coverage and not (result.cut_short or result.skipped_steps):
+        return bool(result.coverage[action.name])
+    guards = (statement for statement in action.body if isinstance(statement, Require))
+    return not any(_is_never_true(guard.condition) for guard in guards)
+
+
+def _is_never_true(condition: Expr) -> bool:
+    """True if constants and ranges show it, as for a budget of no crashes."""
+    match condition:
+        case Apply(op=Op.LT, args=(left, Const(value=int(limit)))):
+            return isinstance(left.type, IntType) and left.type.low >= limit
+    return isinstance(condition, Const) and not condition.value

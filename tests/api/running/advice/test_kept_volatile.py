@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -68,6 +69,19 @@ KEPT = {
     def decide(self):
         self.done = bool(self.stored)
     """,
+    "a bound forbids its own crash": f"""{SPEC}
+    @crash
+    def fail(self):
+        within(self.crashes < 0, "more failures")
+        self.lose_volatile()
+    """,
+    "a constraint forbids the recovery": f"""{SPEC}
+    def recover(self, node: Server):
+        self.stored.discard(node)
+    @constraint
+    def calm(self):
+        return self.crashes == 0
+    """,
     "its keys do not crash": AS_DICT.replace("[Server, int]", "[Client, int]")
     .replace("n: Server", "n: Server, c: Client")
     .replace("stored[n]", "stored[c]"),
@@ -122,9 +136,27 @@ def test_other_engines_name_it_if_nodes_crash(quorate, engine, crashes):
     assert (NAMED in out) is bool(crashes)
 
 
-@pytest.mark.parametrize("case", ["a set", "not compiled"])
-def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
-    Path("store.py").write_text(KEPT[case])
+def test_a_solver_tells_each_crash_by_its_own_bound(quorate):
+    assert NAMED in told(quorate, KEPT["a bound forbids its own crash"], "--engine", "induction")
+    other = RIGHT["no crashes"] + OWN_CRASH
+    assert NAMED in told(quorate, other, "--engine", "induction")
+
+
+def test_infer_names_it(quorate):
+    Path("store.py").write_text(SPEC)
+    assert NAMED in " ".join(quorate("infer", "store.py:Store").out.split())
+
+
+def test_no_step_is_taken_after_a_limit(quorate, monkeypatch):
+    """The limit may have ended a step that never returns."""
+    monkeypatch.delattr("quorate.language.resets.seen_reset")
+    Path("store.py").write_text(SPEC)
+    ran = quorate("check", "store.py:Store", "--engine", "python", "--max-states", 4)
+    assert "inconclusive" in ran.out
+
+
+def write_project(spec: str) -> None:
+    Path("store.py").write_text(spec)
     Path("manifest.toml").write_text(
         'model = { name = "store", title = "Store", spec = "store:Store" }\n'
         'instances = [{ name = "one", parameters = {} }]'
@@ -132,6 +164,24 @@ def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
     Path("pyproject.toml").write_text(
         '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true'
     )
+
+
+def test_a_cached_verdict_follows_edits(quorate):
+    for spec, name in (
+        (SPEC.replace("volatile(set())", "set()"), None),
+        (SPEC, "stored"),
+        (SPEC.replace("stored", "held"), "held"),
+        (SPEC.replace("volatile(", "durable("), None),
+    ):
+        write_project(spec)
+        sys.modules.pop("store", None)
+        out = " ".join(quorate("ci", "--workers", 1).out.split())
+        assert f"the volatile `{name}`" in out if name else "the volatile" not in out
+
+
+@pytest.mark.parametrize("case", ["a set", "not compiled"])
+def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
+    write_project(KEPT[case])
     for _ in ("searched", "from the cache"):
         ran = quorate("ci", "--workers", 1)
         assert (ran.status, NAMED in " ".join(ran.out.split())) == (0, True), ran
