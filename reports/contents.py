@@ -8,7 +8,7 @@ from enum import Enum
 from functools import cached_property
 
 from quorate.checkers.code.conformance.tested_guards import TestedGuard
-from quorate.checkers.result import Verdict
+from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.review.result import ReviewResult
 from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences, within
 from quorate.support.results import Status
@@ -292,11 +292,17 @@ class ProtocolReport:
     def not_checked(self) -> dict[str, tuple[str, ...]]:
         """Map each gap in coverage to the instances it applies to; empty means all."""
         notes: dict[str, list[str]] = {}
+        failing = (case.judged.result for case in self.found if not case.flaws)
+        closed = {str(gap) for result in failing for gap in _gaps_closed_by(result)}
+        partial: set[str] = set()
         for case in self.clean:
-            for note in sentences(o for o in case.judged.omissions if o.kind not in _OF_ONE_SEARCH):
+            gaps = [gap for gap in case.judged.omissions if gap.kind not in _OF_ONE_SEARCH]
+            own = sentences(gap for gap in gaps if str(gap) in closed)
+            partial.update(own)
+            for note in (*sentences(gap for gap in gaps if str(gap) not in closed), *own):
                 notes.setdefault(note, []).append(case.judged.instance)
-        whole = len(self.clean)
-        return {note: () if len(of) == whole else tuple(of) for note, of in notes.items()}
+        partial.update(note for note, of in notes.items() if len(of) < len(self.clean))
+        return {note: tuple(of) if note in partial else () for note, of in notes.items()}
 
     @property
     def remarks(self) -> tuple[str, ...]:
@@ -327,6 +333,18 @@ class ProtocolReport:
         asked = [(one, one.judged.result.properties.get(name)) for one in self.cases]
         for status in (Status.HOLDS, Status.VIOLATED, Status.INCONCLUSIVE):
             yield tuple(one for one, answer in asked if answer and answer.status is status)
+
+
+def _gaps_closed_by(result: CheckResult) -> Iterator[Omission]:
+    """The omissions of other searches that a search makes up for, even if it has ended early."""
+    answers = result.properties.items()
+    decided = {name for name, answer in answers if answer.status is not Status.INCONCLUSIVE}
+    yield from OmissionKind.UNASKED_PROPERTY.each(decided)
+    yield from OmissionKind.UNTAKEN_ACTION.each(name for name, n in result.coverage.items() if n)
+    if "deadlock" in decided:
+        yield OmissionKind.DEADLOCK.of()
+    if not decided.isdisjoint(result.progress_assumptions):
+        yield OmissionKind.LIVENESS.of()
 
 
 @dataclass(frozen=True)

@@ -17,8 +17,8 @@ from quorate.reports.contents import ConformanceRow, ProtocolReport
 from quorate.reports.html import render
 from quorate.reports.problems import assurance
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.cli.specs import write
-from quorate.tests.reports.pages import contents, pictured
+from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
+from quorate.tests.reports.pages import contents, lock, pictured
 from quorate.tests.reports.test_pictures import git_in, holding, judged_design, module
 from quorate.traces.display.events import events_of
 from quorate.traces.trace import Trace, TraceMeta
@@ -265,6 +265,49 @@ def test_a_message_that_is_passed_on_comes_from_its_last_hop() -> None:
     ) == ["node1", "node2", "node3"]
 
 
+@dataclass(frozen=True)
+class Rumour:
+    origin: Node
+
+
+def test_a_relay_sends_only_its_own_copy() -> None:
+    rumour = Rumour(A)
+
+    def inboxes(*full: Node):
+        return FrozenMap({node: frozenset([rumour] * (node in full)) for node in (B, C, D)})
+
+    assert senders(
+        inboxes(),
+        (A, None, inboxes(B, C)),
+        (B, rumour, inboxes(C, D)),
+        (C, rumour, inboxes(D)),
+        (D, rumour, inboxes()),
+    ) == ["node1", "node1", "node2"]
+
+
+def test_the_first_node_of_a_delivery_without_a_message_is_a_guess() -> None:
+    token = Token(B, C)
+    labels = (
+        Label("serve", Kind.DELIVER, (("client", A), ("server", B))),
+        Label("take", Kind.DELIVER, (("message", token),)),
+    )
+    states = (frozenset(),), (frozenset([token]),), (frozenset(),)
+    assert events_of(Trace(("network",), states, labels, TraceMeta("any")))[1].source == "node2"
+
+
+def test_a_node_that_logs_a_message_late_has_not_sent_it() -> None:
+    labels = (
+        Label("send", Kind.INTERNAL, (("node", A),)),
+        Label("take", Kind.DELIVER, (("node", B), ("message", Ping()))),
+        Label("take", Kind.DELIVER, (("node", C), ("message", Rumour(A)))),
+    )
+    network = frozenset([Rumour(A), Ping()])
+    logged = network, (Rumour(A),)
+    states = (frozenset(), ()), (network, ()), logged, logged
+    trace = Trace(("network", "log"), states, labels, TraceMeta("any"))
+    assert events_of(trace)[2].source == "node1"
+
+
 @pytest.mark.parametrize("parameters", ["p, q", "q, p"])
 def test_an_inferred_arrow_has_the_ends_that_its_record_names(parameters: str) -> None:
     body = rf"""VARIABLES s, mail
@@ -281,3 +324,15 @@ Next == (\E p, q \in Procs : Ask(p, q) \/ End(p, q)) \/ \E m \in mail : Grant(m)
     assert run.lanes == ("a", "b")
     assert [row.enters for row in run.rows] == ["waiting", "asked", "done"]
     assert (grant.source, end.source, end.target) == (ask.target, grant.target, ask.target)
+
+
+@pytest.mark.parametrize("is_flaw", [True, False])
+def test_a_claim_that_must_fail_without_a_flaw_has_been_checked(is_flaw: bool) -> None:
+    manifest = edited(MANIFEST, ("distinct = 4", 'properties = ["held"]\ndistinct = 4'))
+    spec = LOCK
+    if not is_flaw:
+        manifest = edited(manifest, ('flaws = ["steal"]\n', ""))
+        spec = edited(LOCK, ("self.steal or", "self.mode is Mode.GREEDY or"))
+    gaps = lock(Path.cwd(), spec, manifest).not_checked
+    assert gaps["claims not asked for: exclusive"] == (() if is_flaw else ("three",))
+    assert gaps["progress (liveness)"] == ()

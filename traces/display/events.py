@@ -79,7 +79,7 @@ def events_of(
             target = actor or _default_actor(roles, label, named[at])
         else:
             target = event.target if participants else actor or event.target
-        is_guess = origin is None or not _is_delivery_to_node(inferred[origin])
+        is_guess = origin is None or not _is_delivery_to_node(labels[origin], inferred[origin])
         is_named = bool(participants) or (is_guess and _has_sender(label))
         is_open = event.source == SYSTEM or (event.target == SYSTEM and not event.source)
         if sending and (is_open or not is_named):
@@ -104,8 +104,9 @@ def _origins(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     return found
 
 
-def _is_delivery_to_node(event: DiagramEvent) -> bool:
-    return event.kind is Kind.DELIVER and event.target != SYSTEM
+def _is_delivery_to_node(label: Label, event: DiagramEvent) -> bool:
+    has_ends = message_of(label) is not None or event.source is not None
+    return has_ends and event.kind is Kind.DELIVER and event.target != SYSTEM
 
 
 def _default_actor(roles: Mapping[str, str], label: Label, without_data: Label) -> str:
@@ -160,6 +161,10 @@ def _has_sender(label: Label) -> bool:
     return any(name in SENDERS for name, _ in (*label.parameters, *fields_of(message_of(label))))
 
 
+def _has_field(record: Value, names: Container[str]) -> bool:
+    return any(name in names for name, _ in fields_of(record))
+
+
 def _without_data(label: Label, sets: Container[str]) -> Label:
     """A step without the nodes that are data, in its arguments and in the fields of its message."""
 
@@ -186,6 +191,7 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     """For each step, the last one before it that sent the message which it is about.
 
     A receiver that adds its message to another variable than the sender did only keeps it.
+    The same goes for an earlier message that names its sender.
     """
     sent: dict[Value, int] = {}
     networks = set[tuple[int, Value]]()
@@ -194,7 +200,8 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
         message = message_of(label)
         found.append(sent.get(message))
         for variable, record in added_records(trace, number) if number < len(trace) else ():
-            is_received = label.kind is Kind.DELIVER and record == message
+            is_earlier = sent.get(record, number) < number and _has_field(record, SENDERS)
+            is_received = label.kind is Kind.DELIVER and (record == message or is_earlier)
             if not is_received or (variable, record) in networks:
                 networks.add((variable, record))
                 sent[record] = number
@@ -202,15 +209,16 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
 
 
 def copies_sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
-    """As `sent_in`, but exact for messages without a sender, which several nodes may have sent."""
+    """As `sent_in`, but exact for messages that lack an end: their copies take different ways."""
     found = sent_in(trace, labels)
-    unsigned = [
+    ambiguous = [
         index
         for index, label in enumerate(labels)
-        if label.kind in OF_MESSAGES and not (message_of(label) is None or _has_sender(label))
+        if label.kind in OF_MESSAGES and (message := message_of(label)) is not None
+        if not (_has_sender(label) and _has_field(message, RECEIVERS))
     ]
-    exact = sendings_of_copies(trace, labels) if unsigned else {}
-    for index in unsigned:
+    exact = sendings_of_copies(trace, labels) if ambiguous else {}
+    for index in ambiguous:
         found[index] = exact.get(index, found[index])
     return found
 
