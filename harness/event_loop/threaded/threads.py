@@ -252,10 +252,11 @@ class ThreadScheduler:
         main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
         return [*main, *(f"{thread.name} ({line_and_library(thread.stack())})" for thread in busy)]
 
-    def find_unretrieved(self) -> None:
+    def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
         for future, (name, group) in [*self.unheeded.items()]:
-            if future._exception is not None and not (group and (group.dead or group.held)):
+            if isinstance(future._exception, kinds) and not (group and (group.dead or group.held)):
+                del self.unheeded[future]
                 self.raised(name, future._exception)
 
     def end(self) -> None:

@@ -12,7 +12,7 @@ import struct
 import sys
 import threading
 import warnings
-from asyncio import IncompleteReadError
+from asyncio import IncompleteReadError, futures
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
@@ -45,6 +45,7 @@ from ..panics import glue_error, is_glue_mistake, panic_text
 from .calls import BUGS, NodeCalls
 from .folders import NodeFolders
 from .imports import PrivateModules
+from .jobs import NodeJobs
 from .network import ClusterNetwork, HostNetwork
 from .polling import TimeSlices
 from .work import SlowWork
@@ -128,6 +129,7 @@ class NodeLife:
         run.scheduler.on_poll = self._slices.charge
         run.files.disk.load(str(folder), run.files.disk.root(str(folder.parent)))
         self._run = run
+        self._jobs = NodeJobs(run)
         self._calls = NodeCalls(run, self._host, self._fail)
 
     def _make_node(self) -> Any:
@@ -154,6 +156,7 @@ class NodeLife:
                 replaced(atexit, "register", lambda function, *_, **__: function),
                 replaced(threading, "excepthook", threading.__excepthook__),
                 replaced(os, "_exit", self._exit),
+                replaced(futures, "wrap_future", self._jobs.wrap_future),
             ):
                 yield
         finally:
@@ -216,6 +219,7 @@ class NodeLife:
                 raise RunAborted
             if run.scheduler.wake_at > run.scheduler.now:
                 run.find_unretrieved(BUGS)
+                self._jobs.find_unretrieved()
                 return
         busy = ", ".join(run.waiting())
         raise UsageError(f"{self._name} never rests: it must wait for a socket or a timer: {busy}")

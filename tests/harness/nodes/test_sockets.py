@@ -205,8 +205,22 @@ async def keeps_a_task(node, _):
     node.task = asyncio.create_task(broken_task())
 
 
+def submits_a_job(node, _):
+    node.pool = ThreadPoolExecutor(1)
+    node.pool.submit(broken)
+
+
+async def runs_in_executor(*_):
+    asyncio.get_running_loop().run_in_executor(None, broken)
+
+
 async def calls_back(*_):
     asyncio.get_running_loop().call_soon(broken)
+
+
+def protect_while_reading(file):
+    with open(file) as stream:
+        os.fchmod(stream.fileno(), 0o400)
 
 
 def not_leader(*_):
@@ -360,16 +374,35 @@ class TestCluster:
             lambda file: file.with_name("new").mkdir(),
             lambda file: sqlite3.connect(file.with_name("new")),
             lambda file: os.symlink(file, "link") or Path("link").write_text("lost"),
+            lambda file: file.chmod(0o400),
+            lambda file: file.touch(),
+            lambda file, chown=os.chown: chown(path=file, uid=-1, gid=os.getgid()),
+            lambda file: os.mkfifo(file.with_name("new")),
+            protect_while_reading,
         ],
     )
     def test_a_refused_write_changes_nothing(self, write, tmp_path):
         file = tmp_path / "precious"
         file.write_text("kept")
+        status = file.stat()
         node_class = observer_with(start=lambda _: write(file))
         with pytest.raises(UsageError, match="a tries to write"), driven(node_class):
             pass
         assert list(tmp_path.iterdir()) == [file]
+        assert file.stat() == status
         assert file.read_text() == "kept"
+
+    def test_a_node_may_change_the_attributes_of_its_own_files(self):
+        def start(node):
+            shutil.copy2(__file__, "copy")
+            protect_while_reading("copy")
+            with tempfile.TemporaryFile() as nameless:
+                os.fchmod(nameless.fileno(), 0o400)
+            node.folder.chmod(0o700)
+            node.seen = os.stat("copy").st_mode & 0o777
+
+        with driven(observer_with(start=start)) as driver:
+            assert driver.last["a"].state == {"seen": 0o400}
 
     def test_each_node_has_its_own_clock(self):
         with driven(Sleeper) as driver:
@@ -437,7 +470,15 @@ class TestCluster:
             assert "with_globals" not in sys.modules
 
     @pytest.mark.parametrize(
-        "ask", [broken, keeps_a_task, calls_back, lambda *_: in_thread(broken)]
+        "ask",
+        [
+            broken,
+            keeps_a_task,
+            calls_back,
+            lambda *_: in_thread(broken),
+            submits_a_job,
+            runs_in_executor,
+        ],
     )
     def test_an_exception_is_a_panic_unless_it_is_named(self, ask):
         with driven(observer_with(request=ask)) as driver:
@@ -448,6 +489,19 @@ class TestCluster:
             assert len(driver.panics) == 1
         with driven(observer_with(request=ask), survives=["LookupError"]) as driver:
             assert not driver.ask("a").panic
+
+    def test_a_job_may_raise_what_its_caller_handles(self):
+        async def request(node, _):
+            with ThreadPoolExecutor(1) as pool, suppress(KeyError):
+                node.for_later = pool.submit(not_leader)
+                pool.submit(broken).result()
+            with suppress(KeyError):
+                await asyncio.to_thread(broken)
+            node.seen = "handled"
+
+        with driven(observer_with(request=request)) as driver:
+            assert driver.ask("a").state == {"seen": "handled"}
+        assert not driver.panics
 
     def test_a_request_may_be_turned_down_by_an_exception(self):
         with driven(observer_with(request=not_leader)) as driver:
