@@ -523,7 +523,14 @@ class _CodeReplay:
         evaluator = semantics_of(self.ir, self.universe)
         is_assumed = None if self.instance is None else GuardTrials(self.instance).is_assumed
         loop = LassoCycle(trace, evaluator, self.ir)
-        tester = LassoExitTester(loop, run, evaluator, Assumptions.of(adapter), is_assumed)
+        tester = LassoExitTester(
+            loop=loop,
+            run=run,
+            evaluator=evaluator,
+            assumptions=Assumptions.of(adapter),
+            is_assumed=is_assumed,
+            is_scheduled=adapter.control is Control.SCHEDULED,
+        )
         try:
             tester.require_fair()
         except ReplayStopped as stopped:

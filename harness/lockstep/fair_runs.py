@@ -39,6 +39,7 @@ class LassoExitTester:
     assumptions: Assumptions
     is_assumed: Callable[[Assumptions, State, Label], bool] | None = None
     """Tells if a trusted guard is false. Without it, only whole actions and kinds are trusted."""
+    is_scheduled: bool = False
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
@@ -139,7 +140,11 @@ class LassoExitTester:
             return moves
         if moves and self.loop.trace.stops:
             raise _goes_on(f"{text} in state {at}")
-        reason = f"trying {text} changed state {at}; to go on, the session needs a method `fork`"
+        reason = f"trying {text} changed state {at}"
+        if self.is_scheduled:
+            reason += ", and a session with `Control.SCHEDULED` cannot go back to that state"
+        else:
+            reason += "; to go on, the session needs a method `fork`"
         raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
 
     @cached_property

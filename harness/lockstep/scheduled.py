@@ -13,7 +13,7 @@ import os
 import random
 import time
 import weakref
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -149,6 +149,11 @@ class _ReplayAttempt:
             driver.seen = await (
                 driver.call("project") if self.loop.is_resting() else driver.shown()
             )
+
+    async def listed(self, method: str) -> Any:
+        """Call a method that lists something. A generator too must run on the loop."""
+        found = await self.driver.call(method)
+        return tuple(found) if isinstance(found, Iterator) else found
 
     async def steer(self, step: _ReplayedSpecStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
@@ -309,7 +314,7 @@ class ScheduledSession:
     def __getattr__(self, name: str) -> Any:
         if name not in ("effects", "looked_at", "running_timers") or not self._now.driver.has(name):
             raise AttributeError(name)
-        return lambda: self._now.run(partial(self._now.driver.call, name))
+        return lambda: self._now.run(partial(self._now.listed, name))
 
     def begin(self, initial: Named) -> None:
         """See `TakesInitialState`."""

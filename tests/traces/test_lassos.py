@@ -1,5 +1,6 @@
 """Lassos: the reference's judgement, replays on code, diagrams and other tools' formats."""
 
+import asyncio
 import json
 from dataclasses import replace
 from functools import cache
@@ -27,6 +28,12 @@ from quorate.traces.trace import TraceMeta
 
 AROUND = "send | lose send"
 STOPS = "send lose |"
+
+
+class YieldsTimers(Code):
+    def running_timers(self):
+        asyncio.get_running_loop()
+        yield from super().running_timers()
 
 
 @cache
@@ -97,6 +104,8 @@ def test_an_engine_s_wrong_lasso_is_an_internal_error():
         (AROUND, Code(alarm=True), "inconclusive", "the timer alarm of sender"),
         (AROUND, Code(alarm=True, control=Control.SCHEDULED), "inconclusive", "the timer alarm"),
         (AROUND, Code(control=Control.SCHEDULED), "reproduced", "twice around"),
+        (AROUND, YieldsTimers(control=Control.SCHEDULED), "reproduced", "twice around"),
+        (AROUND, Code(polls=True, control=Control.SCHEDULED), "inconclusive", "cannot go back"),
         (AROUND, Code(shows=("flying",)), "inconclusive", "shows nothing that arrives reads"),
         (AROUND, Code(control=Control.CLIENT_ONLY), "inconclusive", "by itself"),
         (STOPS, Code(tries=1), "reproduced", "no further step"),
