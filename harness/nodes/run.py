@@ -102,6 +102,8 @@ class NodeRun:
         """The latest time that any clock has shown."""
         self.next_request = 1
         self.has_streams = False
+        self.orders_connections = True
+        """See `NodeSchedule`. Two nodes may have many connections."""
         self.on_change: Callable[[], None] = lambda: None
         """Is called after each step that changes a state."""
         self.needs = self.options.guarantees
@@ -137,7 +139,7 @@ class NodeRun:
         if envelope.stream is None and not is_fifo:
             return envelope
         waiting = self.links[envelope.sender, envelope.to].values()
-        if self._is_ordered and envelope.stream is not None:  # Two nodes may have many connections.
+        if self._is_ordered and self.orders_connections and envelope.stream is not None:
             return next(other for other in waiting if other.stream is not None)
         return next(other for other in waiting if other.stream == envelope.stream)
 

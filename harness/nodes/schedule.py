@@ -45,3 +45,5 @@ class NodeSchedule:
     seed: int
     steps: tuple[NodeStep, ...]
     settles: bool = False
+    orders_connections: bool = True
+    """False for a schedule of a release in which `order` held only within each connection."""

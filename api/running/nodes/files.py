@@ -2,6 +2,7 @@
 
 The key `nodes` there has the `version`, the name of the `failure`, whether it always `repeats`, the
 `seed` of the nodes, and the `steps`. If `settles` is true, a time without faults follows them.
+Files of earlier releases lack `orders_connections`, which `NodeSchedule` explains.
 
 Each step has a `kind`, a `node`, a `serial` and the time `at`. A delivery has its `peer`, the
 `origin` of the message, and `again` if a copy stays. `request` is a request, `cut` a crash inside
@@ -51,6 +52,7 @@ def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
         "repeats": saved.repeats,
         "seed": saved.schedule.seed,
         "settles": saved.schedule.settles,
+        "orders_connections": saved.schedule.orders_connections,
         "steps": [_encode_step(step) for step in saved.schedule.steps],
     }
     meta = encode_header(trace.meta) | {OF_NODES: nodes}
@@ -79,7 +81,12 @@ def decode_failure(document: ItfDocument) -> SavedFailure:
     if not isinstance(listed := item.get("steps"), list):
         raise fail(f"{where}, steps", "a list of steps", listed)
     steps = tuple(_step(step, f"{where}, step {at}") for at, step in enumerate(listed, start=1))
-    schedule = NodeSchedule(_count(item, "seed", where), steps, _switch(item, "settles", where))
+    schedule = NodeSchedule(
+        seed=_count(item, "seed", where),
+        steps=steps,
+        settles=_switch(item, "settles", where),
+        orders_connections=_switch(item, "orders_connections", where),
+    )
     return SavedFailure(name, schedule, _switch(item, "repeats", where))
 
 

@@ -30,7 +30,7 @@ def failure_of(run: NodeRun, violation: Violation, faulty_steps: int | None) -> 
         kind=violation.kind,
         name=violation.name,
         text=violation.text,
-        schedule=NodeSchedule(run.setup.seed, steps, settles=is_stuck),
+        schedule=NodeSchedule(run.setup.seed, steps, is_stuck, run.orders_connections),
         history=tuple(history[: violation.events]),
         states=(),
         steps_before_shrinking=len(steps),
@@ -60,6 +60,7 @@ def repeated(
     One that `is_altered` loses the requests that the spec no longer permits.
     """
     with tester.running(schedule.seed) as run:
+        run.orders_connections = schedule.orders_connections
         for step in schedule.steps:
             deadline.check()
             if is_altered and not tester.workload.permits(step):

@@ -230,6 +230,7 @@ class NodeSearch:
 
     def _history_of(self, schedule: NodeSchedule) -> list[RecordedEvent]:
         with self._tester.running(schedule.seed) as run:
+            run.orders_connections = schedule.orders_connections
             for step in schedule.steps:
                 self._deadline.check()
                 run.take(step)

@@ -1,9 +1,10 @@
 """A right server for tally.py, and one for each way to fail."""
 
+import asyncio
 import itertools
 from typing import ClassVar
 
-from quorate.harness.nodes import PlainNode
+from quorate.harness.nodes import PlainNode, SocketNode
 
 MARKUP = "<script>[red]\x1b[2J"
 
@@ -110,6 +111,26 @@ class HidesCount(Right):
 
 class Demanding(Right):
     options: ClassVar = {"restarts": False, "needs": ["order"], "skip": ["natural", "counts_again"]}
+
+
+class Dials(SocketNode):
+    """Opens a connection for each request, and fails at the second that it accepts."""
+
+    options: ClassVar = {"restarts": False, "needs": ["order"], "skip": ["counts_again"]}
+    accepted = 0
+
+    async def start(self):
+        self.server = await asyncio.start_server(self.serve, *self.address)
+
+    def serve(self, reader, writer):
+        self.accepted += 1
+
+    async def request(self, request):
+        _, writer = await asyncio.open_connection(*self.peer_addresses[0])
+        writer.close()
+
+    def state(self):
+        return {"count": -1 if self.accepted > 1 else 0}
 
 
 class IdleWithoutRule(Idle):

@@ -1,0 +1,28 @@
+"""A saved failure is repeated by the rules of order under which it was found."""
+
+import json
+from pathlib import Path
+
+OVERTAKING = [
+    {"kind": "request", "node": "server1", "request": {"id": 1, "action": "add", "arguments": {}}},
+    {"kind": "deliver", "node": "server2", "peer": "server1", "origin": [1, 0]},
+    {"kind": "deliver", "node": "server1", "peer": "server2", "origin": [2, 0]},
+    {"kind": "request", "node": "server1", "request": {"id": 2, "action": "add", "arguments": {}}},
+    {"kind": "deliver", "node": "server2", "peer": "server1", "origin": [4, 0]},
+]
+"""The end of the first connection never arrives, as is usual after shrinking."""
+
+
+def test_connections_overtake_each_other_only_in_a_file_of_an_earlier_release(project):
+    def replayed():
+        file.write_text(json.dumps(saved))
+        return project("replay", file, "--against", "glue.py:Dials").status
+
+    project("conform", "tally", "--against", "glue.py:Dials", "--fail-fast")
+    [file] = Path("quorate-traces").rglob("*.itf.json")
+    saved = json.loads(file.read_text())
+    schedule = saved["#meta"]["nodes"]
+    schedule["steps"] = [step | {"serial": at} for at, step in enumerate(OVERTAKING, start=1)]
+    assert replayed() == 0
+    schedule.pop("orders_connections", None)
+    assert replayed() == 1
