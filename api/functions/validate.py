@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from quorate.checkers.code import validation
+from quorate.checkers.code.validation.files import log_name
 from quorate.checkers.code.validation.log import RuledOutAction
 from quorate.harness.log_map import LogMap
 from quorate.language.instance import Instance
@@ -137,7 +138,7 @@ def judge_log(
 ) -> Result[LogCheckReport]:
     """Validate a log against a model whose options are settled. Raises UsageError, SpecErrors."""
     place = os.fspath(log) if isinstance(log, str | os.PathLike) else IN_MEMORY
-    name = "stdin" if place == "-" else place
+    name = log_name(place)
     model = named
     log_map = LogMap()
     usual = dict(settings.parameters)
@@ -161,7 +162,7 @@ def judge_log(
             hint = trials.hint(error.action)
             raise TraceError(f"{error}: {hint}" if hint else str(error)) from None
         if not events:
-            raise UsageError(f"{place}: no line is an event of {model.name}")
+            raise UsageError(f"{name}: no line is an event of {model.name}")
 
         def judged(judge: Instance) -> validation.Validation:
             return validation.validate(
@@ -180,7 +181,7 @@ def judge_log(
         *located(model, found.omissions),
         *(as_limits(omitted) if found.verdict is validation.Verdict.INVALID else omitted),
         *doubts,
-        *finite_runs_note(instance.ir),
+        *_unjudged_claims(instance),
     )
     report = LogCheckReport(
         log=place, model=model, instance=instance, found=found, seconds=seconds, omissions=omissions
@@ -188,6 +189,13 @@ def judge_log(
     if found.verdict is validation.Verdict.INVALID:
         report = _with_advice(report, events, log_map, options, deadline.within(_TRIAL_SECONDS))
     return ValidatedLog.of(_verdict(report))
+
+
+def _unjudged_claims(instance: Instance) -> Iterator[Omission]:
+    """A log is compared with the steps only, so a valid one may break any claim."""
+    if names := [claim.name for claim in instance.ir.properties if not claim.kind.of_runs]:
+        yield OmissionKind.OUT_OF_SCOPE.of("claims, which a valid log may break", ", ".join(names))
+    yield from finite_runs_note(instance.ir)
 
 
 def _with_advice(
@@ -270,7 +278,7 @@ def _verdict(report: LogCheckReport) -> CommandResult[LogCheckReport]:
 def _next_event(report: LogCheckReport) -> str:
     if (stuck := report.found.stuck) is None:
         return ""
-    event = f"{report.log}:{stuck.line}, {stuck.name}"
+    event = f"{log_name(report.log)}:{stuck.line}, {stuck.name}"
     return f"{event} at {stuck.node}" if stuck.node else event
 
 

@@ -33,8 +33,13 @@ def log_lines(log: str) -> Iterator[Iterator[str]]:
         yield lines
 
 
+def log_name(log: str) -> str:
+    """The name of a log in messages."""
+    return "stdin" if log == "-" else log
+
+
 def _lines(log: str) -> Generator[str]:
-    path = Path(log)
+    path = Path(log_name(log))
     try:
         if log == "-":
             yield from _text(sys.stdin.buffer, is_open=False)

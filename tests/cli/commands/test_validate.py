@@ -67,6 +67,28 @@ def test_the_answer_as_json(quorate: Quorate, lease: list[str]) -> None:
     assert found["states"] == [{"owner": "client2", "holders": "{client2}"}]
 
 
+def test_a_valid_log_names_the_claims_as_not_checked(quorate: Quorate, lease: list[str]) -> None:
+    words = ["validate", "lock.ndjson", *lease, "--flaw", "impatient", "--unlogged", "give_up"]
+    ran = quorate(*words, "--json", "out.json")
+    found = json.loads(Path("out.json").read_text())
+    assert (ran.status, found["doubts"]) == (0, [])
+    assert "exclusive" in ran.out.partition("not checked")[2]
+    assert "exclusive" in str(found["limits"])
+
+
+@pytest.mark.parametrize(
+    ("log", "text"),
+    [
+        (b'{"event": "give_back"}', "cannot follow stdin:1"),
+        (b"", "stdin: no line is an event"),
+        (b"BZh", "stdin: compressed with bzip2"),
+        (b"\x80", "stdin: not a text"),
+    ],
+)
+def test_stdin_has_one_name(lease: list[str], log: bytes, text: str) -> None:
+    assert text in CliRunner().invoke(app, ["validate", "-", *lease], input=log).output
+
+
 def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None:
     words = ["validate", "lock.ndjson", *lease, "--unlogged", "give_back"]
     ran = quorate(*words, "--max-unlogged", "0")
