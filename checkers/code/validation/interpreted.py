@@ -15,12 +15,12 @@ from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Transition, Trap
 from quorate.support.errors import UsageError
 
-from .log import CandidateAction, LogEvent
+from .log import CandidateAction, LogEvent, misplaced_adds
 from .order import Cut
 from .renaming import NodeSymmetry
 from .search import LogMatchSearch
 from .steps import CompiledActions
-from .untyped import without_added
+from .untyped import needs_hidden_adds, without_added
 
 _REMEMBERED = 4096  # expansions of an action in a state
 
@@ -115,8 +115,10 @@ class InterpretedSearch(LogMatchSearch):
     def _adds_again(self, event: LogEvent, state: State, label: Label, target: State) -> bool:
         """False if the step, taken without the elements that were logged as added, lacks them."""
         for told, pattern in event.untyped_additions:
-            reading = pattern.reading_for(told.value(target)) if pattern.node else None
-            fewer = without_added((reading or pattern).item, told.value(state))
+            item = pattern.item_for(told.value(target))
+            if needs_hidden_adds(item, told.value(target)):
+                raise misplaced_adds(pattern.where)
+            fewer = without_added(item, told.value(state))
             if fewer == told.value(state):
                 continue
             semantics = self.steps.observable

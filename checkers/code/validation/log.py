@@ -59,7 +59,7 @@ from .patterns import (
     counted_from_zero,
     hides_adds,
 )
-from .untyped import JsonPattern, OwnEntry, PatternMatcher, has_adds
+from .untyped import JsonPattern, OwnEntry, PatternMatcher, has_adds, needs_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """Steps of the network, which no node could log."""
@@ -156,9 +156,12 @@ class LogEvent:
 
     def shows(self, state: tuple[Value, ...]) -> bool:
         """True if the event only reports state, adds nothing, and matches this state."""
-        if self.candidates or self.untyped_additions or any(one.elements for _, one in self.added):
+        if self.candidates or any(one.elements for _, one in self.added):
             return False
-        return self.admits(state)
+        if not self.admits(state):
+            return False
+        shown = ((pattern, told.value(state)) for told, pattern in self.untyped_additions)
+        return not any(needs_adds(pattern.item_for(value), value) for pattern, value in shown)
 
     @cached_property
     def untyped_additions(self) -> tuple[tuple[LoggedValue, JsonPattern], ...]:
@@ -481,10 +484,15 @@ def _by_key(told: LoggedValue, where: str) -> Iterator[LoggedValue]:
         for key, part in told.pattern.parts:
             yield from _by_key(replace(told, at=(*told.at, key), pattern=part), where)
     elif hides_adds(told.pattern):
-        places = "a set or bag that is a variable, or a value of a map"
-        raise TraceError(f'{where}, {told.variable}: "adds" is for {places}; write "includes"')
+        raise misplaced_adds(f"{where}, {told.variable}")
     else:
         yield told
+
+
+def misplaced_adds(where: str) -> TraceError:
+    """The refusal of an addition that cannot be verified."""
+    places = "a set or bag that is a variable, or a value of a map"
+    return TraceError(f'{where}: "adds" is for {places}; write "includes"')
 
 
 def is_declared(instance: Instance, action: str) -> bool:

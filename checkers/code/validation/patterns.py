@@ -348,7 +348,7 @@ class PatternParser(TypedReader):
 
     def _part(self, item: dict[str, Json], kind: types.Collection, where: str) -> Pattern | None:
         """The pattern of a partly logged collection, or None if it is logged in full."""
-        if isinstance(kind, types.SeqType) and item.keys() <= {"length", "last"}:
+        if isinstance(kind, types.SeqType) and item and item.keys() <= {"length", "last"}:
             length = table.integer(item.get("length"))
             if length is None and "length" in item:
                 raise fail(f"{where}, length", "an integer", item["length"])

@@ -93,9 +93,8 @@ class PatternMatcher(Matcher):
             return self._ends_so(item, values, place)
         if table.row(item) is not None:
             return super()._is_sequence(item, values, place)
-        if isinstance(values, TlaValue) or not values:
-            return self._is_map(item, values, place)
-        return bool(item == {})  # It gives neither the length nor the last element.
+        may_be_map = isinstance(values, TlaValue) or not values
+        return may_be_map and self._is_map(item, values, place)
 
     def _ends_so(self, item: Json, values: Sequence[Value], place: Place) -> bool:
         if not self._matches(item.get("length", len(values)), len(values), NOWHERE):
@@ -135,7 +134,16 @@ class PatternMatcher(Matcher):
         return (key for key in keys if self._is_key(readings, key, place))
 
 
-_UNHEARD = PatternMatcher(Ambiguities(TraceError))  # Nobody reads its notes.
+class _MatcherWithoutAdds(PatternMatcher):
+    """Lets no addition match. Only the value tells one from a field or a key called `adds`."""
+
+    def _as_pattern(self, item: Json, value: Value, place: Place) -> bool | None:
+        return False if _added_elements(item, value) else super()._as_pattern(item, value, place)
+
+
+# Nobody reads their notes.
+_UNHEARD = PatternMatcher(Ambiguities(TraceError))
+_WITHOUT_ADDS = _MatcherWithoutAdds(Ambiguities(TraceError))
 
 
 @dataclass(frozen=True, eq=False)
@@ -166,6 +174,11 @@ class JsonPattern:
             return entry.reading_for(value)  # An empty entry is not the lack of all entries.
         return whole.reading_for(value) or entry.reading_for(value)
 
+    def item_for(self, value: Value) -> Json:
+        """The item for the whole of a value that matches."""
+        reading = self.reading_for(value) if self.node else None
+        return (reading or self).item
+
     def __str__(self) -> str:
         return json.dumps(self.item, default=repr)
 
@@ -187,6 +200,10 @@ def _some_elements(item: Json, value: Value) -> list[Json] | None:
         if (some := _listed(item, key)) is not None and (is_bag or isinstance(value, frozenset)):
             return some
     return None
+
+
+def _added_elements(item: Json, value: Value) -> list[Json] | None:
+    return _some_elements(item, value) if _listed(item, "adds") else None
 
 
 def _is_whole(item: Json, value: Value, place: Place) -> bool:
@@ -222,18 +239,40 @@ def strings_in(item: Json) -> Iterator[str]:
 
 
 def has_adds(item: Json) -> bool:
-    """True if an item says, of a variable or of an entry of it, that something was added."""
-    if _listed(item, "adds"):
-        return True
-    pairs = entries_of(item, None) if isinstance(item, dict) else None
-    return any(has_adds(part) for _, part in pairs or ())
+    """True if an item may say, at any depth, that something was added."""
+    if isinstance(item, dict):
+        return bool(_listed(item, "adds")) or any(map(has_adds, item.values()))
+    return isinstance(item, list) and any(map(has_adds, item))
+
+
+def needs_adds(item: Json, value: Value) -> bool:
+    """True if an item, which matches a value, does so only by an addition."""
+    return has_adds(item) and not _WITHOUT_ADDS.stands_for(item, value)
+
+
+def needs_hidden_adds(item: Json, value: Value) -> bool:
+    """The same for an addition at a place that `without_added` does not reach."""
+    if not has_adds(item):
+        return False
+    if added := _added_elements(item, value):
+        return needs_adds({"includes": added}, value)
+    parts = as_mapping(value) if isinstance(value, Mapping | TlaSequence) else {}
+    entries = [
+        (part, parts[own])
+        for key, part in entries_of(item, value) or ()
+        for own in keys_named(parts, key)
+        if matches(part, parts[own])
+    ]
+    if not entries:
+        return needs_adds(item, value)
+    return any(needs_hidden_adds(part, entry) for part, entry in entries)
 
 
 def without_added(item: Json, value: Value) -> Value:
     """A value without the elements that an item says were added."""
     if not has_adds(item):
         return value
-    if (added := _some_elements(item, value)) is not None:
+    if added := _added_elements(item, value):
         kept = [element for element in value if not matches({"any_of": added}, element)]
         if isinstance(value, frozenset):
             return type(value)(kept)
