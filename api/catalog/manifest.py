@@ -45,6 +45,7 @@ _OF_CLASSES = (
     "without",
     "own_bounds",
     "lifts",
+    "runs",
     "measures",
 )
 
@@ -585,8 +586,8 @@ class ManifestSpecEntry:
     """Claims to leave out of `invariants`. A class name leaves out all functions whose first
     parameter has that type."""
     own_bounds: bool = False
-    """For a spec that extends another. `check --flaw` normally takes its parameters from an
-    instance that has the flaw, and looks in the other spec's manifest too. If true, it does not
+    """For a spec that extends a built-in one. `check --flaw` normally takes its parameters from an
+    instance that has the flaw, and looks in the built-in spec's manifest too. If true, it does not
     look there.
     """
     extends: str = ""

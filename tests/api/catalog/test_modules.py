@@ -244,6 +244,14 @@ def test_a_wrong_manifest(check, old, new, message):
     assert message in ran.err
 
 
+def test_a_scripted_run_of_a_module_is_refused_with_the_manifest(check):
+    with open("manifest.toml", "a") as manifest:
+        manifest.write('[[runs]]\nname = "r"\nparameters = {}\nsteps = []\nviolates = "Exclusive"')
+    ran = check()
+    assert ran.status == 2
+    assert "only for a spec in Python" in ran.err
+
+
 def test_a_manifest_may_explain_the_mutants_of_a_module():
     with open("manifest.toml", "a") as manifest:
         manifest.write('[[survivors]]\nwithin = "Take"\ntext = "Careful"\nbecause = "so"\n')
