@@ -19,6 +19,8 @@ from quorate.support.passwords import error_without_passwords
 
 from .adapter import AnyAdapter, Control
 
+BUGS = (AssertionError, ArithmeticError, AttributeError, LookupError, NameError, TypeError)
+"""The exceptions that no caller is expected to handle."""
 _OURS = Path(__file__).parents[1]
 _PACKAGES = tuple(f"{mark.parent}/" for mark in _OURS.glob("*/py.typed"))
 _CALLERS = tuple(

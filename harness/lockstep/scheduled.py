@@ -35,7 +35,7 @@ from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..event_loop.threaded.threads import THREAD_PREFIX
-from ..user_errors import UnhandledTaskError
+from ..user_errors import BUGS, UnhandledTaskError
 
 T = TypeVar("T")
 
@@ -109,6 +109,8 @@ class _ReplayAttempt:
                         loop.adopt(task)
                 task.result()
                 loop.find_unretrieved()
+                if not loop._ready:  # A callback may be about to read a job's exception.
+                    loop.threads.find_unretrieved(BUGS)
         except Deadlocked:
             raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
         except FileExistsError as error:

@@ -12,6 +12,7 @@ import time
 import uuid
 from collections import namedtuple
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal
@@ -236,6 +237,30 @@ def test_a_step_blocks_if_its_thread_does_not_wake_the_loop(started):
     assert started(Signalled("call_soon_threadsafe")).step(ADD, state, state) == state
     with pytest.raises(ReplayStopped, match="it waits for ever"):
         started(Signalled("call_soon")).step(ADD, state, state)
+
+
+class Pooled(Counter):
+    """Each step has a job that fails. `reader` gets its future."""
+
+    def __init__(self, reader):
+        super().__init__()
+        self.reader = reader
+
+    def apply(self, label, before, after):
+        with ThreadPoolExecutor(1) as pool:
+            self.reader(pool.submit(lambda: 1 // self.count))
+
+
+def read_on_the_loop(job):
+    asyncio.wrap_future(job).add_done_callback(lambda future: future.exception())
+
+
+def test_a_bug_in_a_job_fails_the_step_unless_it_is_read(started):
+    state = {"count": 0}
+    for reader in (lambda job: job.exception(), read_on_the_loop):
+        assert started(Pooled(reader)).step(ADD, state, state) == state
+    with pytest.raises(ReplayStopped, match="ZeroDivisionError"):
+        started(Pooled(lambda job: None)).step(ADD, state, state)
 
 
 def test_the_state_is_shown_in_a_copy():

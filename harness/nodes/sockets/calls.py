@@ -14,11 +14,10 @@ from typing import Any, cast
 from ...event_loop.loop import SimulatedLoop
 from ...event_loop.scheduler import TaskGroup
 from ...event_loop.threaded.threads import ScheduledThread
+from ...user_errors import BUGS
 from ..base import ClientRequest, FreeNode, reported_state
 from ..panics import is_glue_mistake
 
-BUGS = (AssertionError, ArithmeticError, AttributeError, LookupError, NameError, TypeError)
-"""The exceptions that no caller is expected to handle."""
 _STARTING = 10.0  # virtual seconds for which `state` may miss what `start` has yet to assign
 
 

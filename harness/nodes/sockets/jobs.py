@@ -6,7 +6,7 @@ from asyncio import Future, wrap_future
 from typing import Any
 
 from ...event_loop.loop import SimulatedLoop
-from .calls import BUGS
+from ...user_errors import BUGS
 
 
 class NodeJobs:

@@ -37,12 +37,13 @@ from ...event_loop.scheduler import (
     unscheduled,
 )
 from ...event_loop.threaded import threads
+from ...user_errors import BUGS
 from .. import hangs
 from ..base import ClientRequest, FreeNode, introduce
 from ..events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, Outgoing, Reaction
 from ..output import NodeOutput
 from ..panics import glue_error, is_glue_mistake, panic_text
-from .calls import BUGS, NodeCalls
+from .calls import NodeCalls
 from .folders import NodeFolders
 from .imports import PrivateModules
 from .jobs import NodeJobs
