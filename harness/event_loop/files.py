@@ -365,15 +365,6 @@ class FileWatcher:
             inode = self.disk.load(os.path.join(folder, target[1]), target[0])
             self.disk.record(Naming(inode, target=target))
 
-    def change_unfollowed(self, real: Any, *args: Any, **options: Any) -> Any:
-        """`os.chmod` and the other changes that only the guard sees."""
-        file = args[0] if args else options.get("path", options.get("fd"))
-        if isinstance(file, str | bytes | os.PathLike):
-            self.guard(os.fsdecode(file), options.get("dir_fd"))
-        elif isinstance(file, int) and not fcntl.fcntl(file, fcntl.F_GETFL) & _WRITING:
-            self.guard("", file)  # A descriptor for writing has passed the guard already.
-        return real(*args, **options)
-
     # -- a crash -----------------------------------------------------------------------------------
 
     def abort(self, host: TaskGroup) -> None:
@@ -499,16 +490,6 @@ def file_functions() -> dict[Any, Callable[..., Any]]:
     return {
         real: partial(_routed, real, replacement) for real, replacement in found.items() if real
     }
-
-
-def unfollowed_functions() -> dict[Any, Callable[..., Any]]:
-    """The same for the functions whose changes the disk does not record."""
-    names = (
-        *("chmod", "fchmod", "lchmod", "chown", "fchown", "lchown", "chflags", "lchflags"),
-        *("utime", "setxattr", "removexattr", "mkfifo", "mknod"),
-    )
-    found = (getattr(os, name) for name in names if hasattr(os, name))
-    return {real: partial(_routed, real, FileWatcher.change_unfollowed) for real in found}
 
 
 _NAMING = {

@@ -43,7 +43,7 @@ from . import escapes, hosts
 from .databases import sqlite_functions
 from .drivers.patching import changing_drivers
 from .escapes import escaping
-from .files import file_functions, unfollowed_functions
+from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
@@ -100,20 +100,6 @@ def number_newer_classes() -> None:
     """
     if _users:
         hash_by_number(_set)
-
-
-@cache
-def guard_all_changes_once() -> None:
-    """Extend an interception that is under way to `os.chmod` and its like.
-
-    Runs without a guard do without this, since it would shift the points of their saved schedules.
-    """
-    _undo.callback(guard_all_changes_once.cache_clear)
-    functions = unfollowed_functions()
-    new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
-    with excused():
-        _replace(new, [*functions])
-    _forget_methods()
 
 
 def _routed(real: Any, virtual: Callable[..., Any]) -> Any:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from quorate.support.system import memory_folder
 
-from ...event_loop.intercepting import guard_all_changes_once, intercepting, number_newer_classes
+from ...event_loop.intercepting import intercepting, number_newer_classes
 from ..base import FreeNode, options_of, require_plain_methods
 from ..events import ClusterSetup, EventKind, NodeEvent, NodeSystem, Reaction
 from ..output import NodeOutput
@@ -64,7 +64,6 @@ class SocketSystem(NodeSystem):
         if self._interception is None:
             self._interception = ExitStack()
             self._interception.enter_context(intercepting())
-            guard_all_changes_once()
         return SocketCluster(self._node_class, setup, self._compiled)
 
     def close(self) -> None:

@@ -218,11 +218,6 @@ async def calls_back(*_):
     asyncio.get_running_loop().call_soon(broken)
 
 
-def protect_while_reading(file):
-    with open(file) as stream:
-        os.fchmod(stream.fileno(), 0o400)
-
-
 def not_leader(*_):
     raise RuntimeError("not the leader")
 
@@ -374,35 +369,16 @@ class TestCluster:
             lambda file: file.with_name("new").mkdir(),
             lambda file: sqlite3.connect(file.with_name("new")),
             lambda file: os.symlink(file, "link") or Path("link").write_text("lost"),
-            lambda file: file.chmod(0o400),
-            lambda file: file.touch(),
-            lambda file, chown=os.chown: chown(path=file, uid=-1, gid=os.getgid()),
-            lambda file: os.mkfifo(file.with_name("new")),
-            protect_while_reading,
         ],
     )
     def test_a_refused_write_changes_nothing(self, write, tmp_path):
         file = tmp_path / "precious"
         file.write_text("kept")
-        status = file.stat()
         node_class = observer_with(start=lambda _: write(file))
         with pytest.raises(UsageError, match="a tries to write"), driven(node_class):
             pass
         assert list(tmp_path.iterdir()) == [file]
-        assert file.stat() == status
         assert file.read_text() == "kept"
-
-    def test_a_node_may_change_the_attributes_of_its_own_files(self):
-        def start(node):
-            shutil.copy2(__file__, "copy")
-            protect_while_reading("copy")
-            with tempfile.TemporaryFile() as nameless:
-                os.fchmod(nameless.fileno(), 0o400)
-            node.folder.chmod(0o700)
-            node.seen = os.stat("copy").st_mode & 0o777
-
-        with driven(observer_with(start=start)) as driver:
-            assert driver.last["a"].state == {"seen": 0o400}
 
     def test_each_node_has_its_own_clock(self):
         with driven(Sleeper) as driver:
