@@ -45,7 +45,6 @@ _OF_CLASSES = (
     "without",
     "own_bounds",
     "lifts",
-    "runs",
     "measures",
 )
 

@@ -76,7 +76,9 @@ def wrong_runs(described: Iterable[Manifest]) -> Iterator[tuple[Path, str]]:
 
 def _fault(manifest: Manifest, entry: RunEntry) -> str:
     try:
-        follow(from_manifest(manifest), entry)
+        model = from_manifest(manifest)
+        model.require_class("a scripted run")
+        follow(model, entry)
     except TraceError as error:
         return str(error)
     except InternalDisagreement:

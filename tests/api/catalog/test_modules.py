@@ -244,12 +244,13 @@ def test_a_wrong_manifest(check, old, new, message):
     assert message in ran.err
 
 
-def test_a_scripted_run_of_a_module_is_refused_with_the_manifest(check):
+def test_a_scripted_run_of_a_module_is_refused_only_by_ci(quorate, check):
     with open("manifest.toml", "a") as manifest:
         manifest.write('[[runs]]\nname = "r"\nparameters = {}\nsteps = []\nviolates = "Exclusive"')
-    ran = check()
-    assert ran.status == 2
-    assert "only for a spec in Python" in ran.err
+    assert check().status == 0
+    ran = quorate("ci")
+    assert ran.status != 0
+    assert "a scripted run needs a spec in Python" in " ".join((ran.out + ran.err).split())
 
 
 def test_a_manifest_may_explain_the_mutants_of_a_module():
