@@ -13,6 +13,7 @@ from quorate.language.spellings.declared import is_of_nodes
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Trap
 from quorate.language.values.tla import TlaSequence, TlaString, nodes_of
+from quorate.language.values.tuples import assembled
 from quorate.support.suggestions import suggestion
 from quorate.traces.display.glossary import RECEIVERS
 from quorate.traces.formatting import record_fields
@@ -58,6 +59,26 @@ class Actor:
                 hint = suggestion(self.name, {name, *map(str, known)}) or f"the step has {name}"
                 raise TraceError(f"{self.where}: no node {self.name!r}; {hint}")
         return True
+
+    def readdressed(
+        self, arguments: tuple[Value, ...], *, is_delivery: bool
+    ) -> tuple[Value, ...] | None:
+        """The arguments of a step that this node does not take, with their message sent to it.
+
+        None without such a message, or if the step can only be its receiver's. That goes for a
+        delivery without another node, and for a module, whose deliveries need not be declared.
+        """
+        nodes = list(map(_receiver, arguments))
+        at = next(index for index, node in enumerate(nodes) if node in self.peers)
+        message = arguments[at]
+        is_alone = sum(isinstance(node, Node) for node in nodes) == 1
+        if message is nodes[at] or isinstance(message, Mapping) or (is_delivery and is_alone):
+            return None
+        fields = dict(record_fields(message))
+        address = next(name for name in RECEIVERS if name in fields)
+        fields[address] = next(iter(keys_named(self.peers, self.name)))
+        own = assembled(type(message), fields.values())
+        return (*arguments[:at], own, *arguments[at + 1 :])
 
 
 class NodeDomains:

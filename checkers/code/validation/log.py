@@ -87,14 +87,21 @@ class CandidateAction:
 
     def admits(self, binding: tuple[Value, ...]) -> bool:
         """True if the log allows these values of the parameters. Raises TraceError."""
-        pairs = list(zip(binding, self.parameters, strict=True))
+        if not self._matches(binding):
+            return False
+        named = zip(self.action.parameters, binding, self.parameters, strict=True)
+        logged = ((parameter.name, value, told is not None) for parameter, value, told in named)
+        if self.actor is None or self.actor.takes(logged):
+            return True
+        # The node only stands in for a receiver that the log leaves open.
+        own = self.actor.readdressed(binding, is_delivery=self.action.kind is Kind.DELIVER)
+        return own is not None and not self._matches(own)
+
+    def _matches(self, binding: tuple[Value, ...]) -> bool:
+        pairs = zip(binding, self.parameters, strict=True)
         if not all(told is None or told.admits(value) for value, told in pairs):
             return False
-        if self.message is not None and not any(map(self.message.admits, binding)):
-            return False
-        named = zip(self.action.parameters, pairs, strict=True)
-        logged = ((parameter.name, value, told is not None) for parameter, (value, told) in named)
-        return self.actor is None or self.actor.takes(logged)
+        return self.message is None or any(map(self.message.admits, binding))
 
     @cached_property
     def is_whole(self) -> bool:
@@ -358,8 +365,12 @@ class _EventReader:
     def _place(self, action: Action, told: list[Pattern | None], node: str, where: str) -> None:
         """Fill in the parameter that `node` implies, unless it is already logged."""
         asked: list[str] = []
-        for number, one in enumerate(action.parameters):
-            kind = one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
+        kinds = [
+            one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
+            for one in action.parameters
+        ]
+        arrives = action.kind is Kind.DELIVER and sum(kind is not None for kind in kinds) == 1
+        for number, (one, kind) in enumerate(zip(action.parameters, kinds, strict=True)):
             if kind is None:
                 continue
             names = self._values.names(kind)
@@ -367,7 +378,6 @@ class _EventReader:
                 value = ExactPattern(names[node])
                 if kind is not one.type:
                     message = self._values.received(one.type, value, told[number])
-                    arrives = action.kind is Kind.DELIVER and len(told) == 1
                     told[number] = addressed(message, value) if arrives else message
                 elif told[number] is None:
                     told[number] = value
