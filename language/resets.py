@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from itertools import islice
 
@@ -12,20 +13,24 @@ from quorate.support.limits import Deadline, LimitReached
 from .cpython.machine import SpecMachine
 from .cpython.rules import ActionRule
 from .cpython.snapshots import Snapshot
+from .values.core import State, Value
 from .values.labels import Trap, Trapped
 
+_ABSENT = object()
 _MOST_STATES = 1_000
 _MOST_SECONDS = 2.0  # of the processor
 
 
 def seen_reset(machine: SpecMachine, actions: Sequence[str], wanted: set[str]) -> set[str]:
-    """The variables that these actions were seen to change or lose. It stops at all `wanted`."""
+    """The variables that these actions were seen to reset. It stops at all `wanted`."""
     seen: set[str] = set()
     deadline = Deadline().within_work(_MOST_SECONDS)
     with suppress(LimitReached, Trapped), machine.entered(), machine.until(deadline):
+        initial: State = ()
         for state in islice(_states(machine), _MOST_STATES):
+            initial = initial or machine.shown(state)
             for action in actions:
-                seen.update(_reset_by(machine, machine.rules.actions[action], state))
+                seen.update(_reset_by(machine, machine.rules.actions[action], state, initial))
             if seen >= wanted:
                 break
     return seen
@@ -50,7 +55,9 @@ def _states(machine: SpecMachine) -> Iterator[Snapshot]:
             ends = [step.target for step in machine.steps(state)]
 
 
-def _reset_by(machine: SpecMachine, rule: ActionRule, state: Snapshot) -> Iterator[str]:
+def _reset_by(
+    machine: SpecMachine, rule: ActionRule, state: Snapshot, initial: State
+) -> Iterator[str]:
     lost = machine.program.lost
     for binding in machine.arguments(rule).bindings(state):
         lost.clear()
@@ -59,5 +66,28 @@ def _reset_by(machine: SpecMachine, rule: ActionRule, state: Snapshot) -> Iterat
                 continue
             yield from lost
             before = machine.shown(state)
-            values = zip(machine.variables, before, machine.shown(step.target), strict=True)
-            yield from (name for name, old, new in values if old != new)
+            after = machine.shown(step.target)
+            variables = zip(machine.variables, initial, before, after, strict=True)
+            yield from (name for name, *values in variables if _forgets(*values))
+
+
+def _forgets(initial: Value, old: Value, new: Value) -> bool:
+    """True if a step from `old` to `new` undoes something that has happened since the start."""
+    if old in (initial, new):
+        return False
+    match initial, old, new:
+        case AbstractSet(), AbstractSet(), AbstractSet():
+            return bool((old ^ initial) & (old ^ new))
+        case Mapping(), Mapping(), Mapping():
+            entries = (initial, old, new)
+            return any(
+                _forgets(*(mapping.get(key, _ABSENT) for mapping in entries))
+                for key in (*initial, *old)
+            )
+        case _ if new == initial:
+            return True
+        case _, tuple(), tuple():
+            return bool(new[: len(old)] != old)
+        case int(), int(), int():
+            return bool((old - initial) * (new - old) < 0)
+    return True

@@ -6,12 +6,26 @@ rest on state that its author takes to be lost.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import suppress
+
 from quorate.checkers.result import CheckResult
+from quorate.language import SpecErrors
 from quorate.language.base.kinds import Durability, Kind
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Action, Apply, Const, Expr, Op, Require
+from quorate.language.ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Change,
+    Const,
+    Expr,
+    Mutate,
+    Op,
+    Require,
+)
 from quorate.language.ir.types import IntType
-from quorate.language.ir.walk import state_written
+from quorate.language.ir.walk import locals_bound, locals_read, state_read, state_written
 from quorate.language.outline import SpecOutline, class_machine_of
 from quorate.support.omissions import OmissionKind
 
@@ -35,18 +49,44 @@ def with_kept_volatile(result: CheckResult, instance: Instance) -> CheckResult:
     ]
     if not any(action.kind is Kind.CRASH for action in faults):
         return result
-    if not isinstance(ir, SpecOutline):
-        reset = {name for action in faults for name in state_written(action.body)}
+    if instance.compiled:
+        reset = {name for action in faults for name in _always_reset(action)}
+        written = {name for action in faults for name in state_written(action.body)}
+        reset |= _sampled_resets(instance, faults, written.intersection(volatile) - reset)
     elif result.stopped_by:  # The limit may have ended a step that never returns.
         return result
     else:
-        from quorate.language.resets import seen_reset  # Compiled specs need no machine.
-
-        names = [action.name for action in faults]
-        with ir.semantics.guard():
-            reset = seen_reset(class_machine_of(ir), names, set(volatile))
+        reset = _sampled_resets(instance, faults, set(volatile))
     kept = ", ".join(f"`{name}`" for name in volatile if name not in reset)
     return result.omitting(OmissionKind.KEPT_VOLATILE.of(kept, _ADVICE)) if kept else result
+
+
+def _always_reset(action: Action) -> Iterator[str]:
+    """The variables that each step of an action overwrites, or takes something out of."""
+    own_locals = locals_bound(action.body)
+    for statement in action.body:
+        match statement:
+            case Mutate(change=Change.DISCARD | Change.CLEAR, place=place):
+                yield place.var
+            case Assign(place=place, value=value):
+                if place.var not in state_read(value) and not own_locals & locals_read(value):
+                    yield place.var
+
+
+def _sampled_resets(instance: Instance, faults: list[Action], wanted: set[str]) -> set[str]:
+    """The variables that faults reset in a sample of states, which CPython has to run."""
+    if not wanted or instance.arguments is None:
+        return set()
+    # Most compiled specs need no machine.
+    from quorate.language.cpython_fallback import uncompiled
+    from quorate.language.resets import seen_reset
+
+    with suppress(SpecErrors):
+        outline = uncompiled(instance).ir if instance.compiled else instance.ir
+        assert isinstance(outline, SpecOutline)
+        with outline.semantics.guard():
+            return seen_reset(class_machine_of(outline), [fault.name for fault in faults], wanted)
+    return set()
 
 
 def _may_happen(action: Action, result: CheckResult) -> bool:

@@ -37,6 +37,16 @@ NAMED = "no crash was seen to reset the volatile `stored`"
 AS_DICT = SPEC.replace("set[Server] = volatile(set())", "dict[Server, int] = volatile({})").replace(
     "stored.add(n)", "stored[n] = 1"
 )
+AS_NUMBER = (
+    SPEC.replace("set[Server] = volatile(set())", "int = volatile(0)")
+    .replace("stored.add(n)", "stored = 1")
+    .replace("len(self.stored) <= 1", "self.stored <= 9")
+)
+AS_LIST = (
+    SPEC.replace("set[Server] = volatile(set())", "list[Server] = volatile([])")
+    .replace("stored.add(n)", "stored = [n]")
+    .replace("<= 1", "<= 9")
+)
 OWN_CRASH = """
     @crash
     def fail(self, n: Server):
@@ -62,6 +72,28 @@ KEPT = {
     knows: bool = False
     def recover(self, node: Server):
         self.knows = node in self.stored
+    """,
+    "a recovery only adds to it": f"""{SPEC}
+    def recover(self, node: Server):
+        self.stored.add(node)
+    """,
+    "a recovery stores a larger one": f"""{SPEC}
+    def recover(self, node: Server):
+        more = self.stored | {{node}}
+        self.stored = more
+    """,
+    "a recovery counts on": f"""{AS_NUMBER}
+    def recover(self, node: Server):
+        self.stored += 1
+    """,
+    "a recovery appends to it": f"""{AS_LIST}
+    def recover(self, node: Server):
+        self.stored.append(node)
+    """,
+    "no state reaches the reset": f"""{SPEC}
+    def recover(self, node: Server):
+        if self.crashes == 0:
+            self.stored.clear()
     """,
     "a step of no node reads it": f"""{SPEC}
     done: bool = False
@@ -91,6 +123,20 @@ RIGHT = {
     "a recovery resets it": f"""{SPEC}
     def recover(self, node: Server):
         wipe(self, node)
+    """,
+    "a recovery stores a smaller one": f"""{SPEC}
+    def recover(self, node: Server):
+        self.stored = self.stored - {{node}}
+    """,
+    "a recovery resets it if need be": f"""{AS_NUMBER}
+    def recover(self, node: Server):
+        if self.stored:
+            self.stored = 0
+    """,
+    "a recovery shortens it": f"""{AS_LIST}
+    def recover(self, node: Server):
+        if self.stored:
+            self.stored.pop()
     """,
     "a crash resets it": f"""{SPEC}
     @crash
