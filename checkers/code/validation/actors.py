@@ -12,7 +12,7 @@ from quorate.language.outline import class_machine_of
 from quorate.language.spellings.declared import is_of_nodes
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Trap
-from quorate.language.values.tla import TlaSequence, TlaString, nodes_of
+from quorate.language.values.tla import TlaSequence, TlaString, TlaValue, nodes_of
 from quorate.language.values.tuples import assembled
 from quorate.support.suggestions import suggestion
 from quorate.traces.display.glossary import RECEIVERS
@@ -66,18 +66,20 @@ class Actor:
         """The arguments of a step that this node does not take, with their message sent to it.
 
         None without such a message, or if the step can only be its receiver's. That goes for a
-        delivery without another node, and for a module, whose deliveries need not be declared.
+        delivery in a module, and for one without another node.
         """
         nodes = list(map(_receiver, arguments))
         at = next(index for index, node in enumerate(nodes) if node in self.peers)
         message = arguments[at]
-        is_alone = sum(isinstance(node, Node) for node in nodes) == 1
-        if message is nodes[at] or isinstance(message, Mapping) or (is_delivery and is_alone):
+        others = (*nodes[:at], *nodes[at + 1 :])
+        is_alone = isinstance(message, TlaValue) or not any(isinstance(x, Node) for x in others)
+        if message is nodes[at] or (is_delivery and is_alone):
             return None
-        fields = dict(record_fields(message))
+        fields = _fields(message)
         address = next(name for name in RECEIVERS if name in fields)
         fields[address] = next(iter(keys_named(self.peers, self.name)))
-        own = assembled(type(message), fields.values())
+        kind = type(message)
+        own = kind(fields) if isinstance(message, Mapping) else assembled(kind, fields.values())
         return (*arguments[:at], own, *arguments[at + 1 :])
 
 
@@ -135,6 +137,10 @@ def _names(name: str, nodes: Iterable[Value]) -> bool:
     return bool(list(keys_named(nodes, name)))
 
 
+def _fields(message: Value) -> dict[Value, Value]:
+    return dict(message if isinstance(message, Mapping) else record_fields(message))
+
+
 def _receiver(argument: Value) -> Value:
-    fields = argument if isinstance(argument, Mapping) else dict(record_fields(argument))
+    fields = _fields(argument)
     return next((fields[name] for name in RECEIVERS if name in fields), argument)

@@ -84,6 +84,8 @@ class CandidateAction:
     """The event's node, if no type says which parameter that is."""
     message: Pattern | None = None
     """The event's message, likewise."""
+    may_deliver: bool = False
+    """True for an action of a module that has no kind, since its deliveries need not have one."""
 
     def admits(self, binding: tuple[Value, ...]) -> bool:
         """True if the log allows these values of the parameters. Raises TraceError."""
@@ -94,7 +96,8 @@ class CandidateAction:
         if self.actor is None or self.actor.takes(logged):
             return True
         # The node only stands in for a receiver that the log leaves open.
-        own = self.actor.readdressed(binding, is_delivery=self.action.kind is Kind.DELIVER)
+        is_delivery = self.may_deliver or self.action.kind is Kind.DELIVER
+        own = self.actor.readdressed(binding, is_delivery=is_delivery)
         return own is not None and not self._matches(own)
 
     def _matches(self, binding: tuple[Value, ...]) -> bool:
@@ -461,6 +464,7 @@ class _UntypedEventReader(_EventReader):
             tuple(told.get(parameter.name) for parameter in action.parameters),
             actor=self._domains.actor(item["node"], where) if item.get("node") else None,
             message=message if "message" in item else None,
+            may_deliver=self._instance.universe.of_tla and action.kind is Kind.INTERNAL,
         )
 
     def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:

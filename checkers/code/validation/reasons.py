@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import islice
 
 from quorate.language.values.core import State, Value
@@ -40,6 +40,11 @@ FAR = 1000
 
 LONGEST = 320
 """Characters of a value that is shown."""
+
+_TAKEN_FOR_DELIVERY = (
+    "is taken for a delivery, but `node` is not the receiver of its message; "
+    'if it sends the message, give it a kind such as "request" under [kinds] in a manifest'
+)
 
 
 @dataclass(frozen=True)
@@ -124,6 +129,9 @@ def _without_binding(candidate: CandidateAction, others: Sequence[Label] | None)
         return EventMismatch(action, differences=(f"no {names} that the log allows is possible",))
     if not others:
         return EventMismatch(f"{action} is not enabled")
+    as_sending = replace(candidate, may_deliver=False)
+    if any(as_sending.admits(tuple(value for _, value in step.parameters)) for step in others):
+        return EventMismatch(f"{action} {_TAKEN_FOR_DELIVERY}")
     return EventMismatch(f"{action} is enabled only as {short(', '.join(map(step_text, others)))}")
 
 

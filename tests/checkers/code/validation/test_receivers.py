@@ -5,6 +5,9 @@ from pathlib import Path
 import pytest
 
 from quorate import api
+from quorate.tests.cli.conftest import own_imports, quorate
+
+__all__ = ["own_imports", "quorate"]
 
 SPEC = """
 from dataclasses import dataclass
@@ -38,10 +41,31 @@ class Pings(Spec):
 """
 
 
+AS_DICT = (
+    SPEC.replace("dataclasses import dataclass", "typing import TypedDict")
+    .replace("@dataclass(frozen=True)\nclass Ping", "class Ping(TypedDict)")
+    .replace("m.to", "m['to']")
+)
+MODULE = r"""---- MODULE Pings ----
+CONSTANT Nodes
+VARIABLE sent
+Init == sent = {}
+Send(m) == sent' = sent \cup {m}
+Next == \E m \in [to : Nodes] : Send(m)
+====
+"""
+MANIFEST = """
+model = { name = "pings", title = "Pings", spec = "Pings.tla" }
+instances = [{ name = "two", cfg = "Pings.cfg" }]
+[kinds]
+"""
+
+
+@pytest.mark.parametrize("source", [SPEC, AS_DICT], ids=["record", "dict"])
 @pytest.mark.parametrize("guard", ["True", "eval('True')"], ids=["compiled", "not compiled"])
-def test_only_a_delivery_has_to_be_logged_at_the_receiver_that_it_names(guard, tmp_path):
+def test_only_a_delivery_has_to_be_logged_at_the_receiver_that_it_names(guard, source, tmp_path):
     spec = Path(tmp_path, "pings.py")
-    spec.write_text(SPEC.replace("GUARD", guard))
+    spec.write_text(source.replace("GUARD", guard))
     actions = ["send", "receive", "answer", "relay"]
 
     def valid(node, **rest):
@@ -54,3 +78,15 @@ def test_only_a_delivery_has_to_be_logged_at_the_receiver_that_it_names(guard, t
     assert valid("node2", parameters={"m": {"to": "node1"}}) == ["send", "relay"]
     assert valid("node2", message={"urgent": True}) == []
     assert valid("node2") == []
+
+
+@pytest.mark.parametrize(("kind", "status"), [("internal", 1), ("deliver", 1), ("request", 0)])
+def test_a_module_needs_a_kind_for_a_sending_and_is_told_so(quorate, kind, status):
+    Path("Pings.tla").write_text(MODULE)
+    Path("Pings.cfg").write_text("INIT Init NEXT Next CONSTANT Nodes = {a, b}")
+    Path("manifest.toml").write_text(f'{MANIFEST}Send = "{kind}"')
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    Path("log.jsonl").write_text('{"event": "Send", "node": "a", "message": {"to": "b"}}\n')
+    ran = quorate("validate", "log.jsonl", "--model", "pings")
+    assert ran.status == status, ran
+    assert ("is taken for a delivery" in " ".join(ran.out.split())) is (kind == "internal")
