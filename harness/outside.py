@@ -60,7 +60,7 @@ class OutsideRecord:
         self._add(contact.value + where)
 
     def omit(self, kind: BaseKind, subject: str) -> None:
-        """Add what a server's session has named. No kind can fill the table."""
+        """Add what a run has named. No kind can fill the table."""
         if (kind, subject) not in self._omitted:
             self._omitted.add((kind, subject))
             mark = f"{_OMITTED}{kind.name} "
@@ -87,7 +87,7 @@ class OutsideRecord:
         return sorted({note.removeprefix(mark) for note in notes if note.startswith(mark)})
 
     def doubts(self, contacts: Iterable[Contact] = Contact) -> list[Omission]:
-        """A doubt for each of some contacts that has happened, and all that servers have named."""
+        """A doubt for each of some contacts that has happened, and all that runs have named."""
         found = {_DOUBTS[contact]: self.places(contact) for contact in contacts}
         for note in self._notes(_OMITTED):
             kind, _, subject = note.partition(" ")
@@ -120,7 +120,7 @@ def note(contact: Contact, where: str) -> None:
 
 
 def note_omission(omission: Omission, where: str = "") -> None:
-    """Note something of a server that is not controlled, if a record is being made."""
+    """Note something that a run has left open, if a record is being made."""
     if _record is not None:
         _record.omit(omission.kind, f"{omission.subject} ({where})" if where else omission.subject)
 

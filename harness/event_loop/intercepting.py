@@ -54,6 +54,7 @@ from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
 from .threaded import native, switching, threads
 from .threaded.affinity import affinity_functions
 from .threaded.tracing import untraced
+from .unretrieved import GATHERING_FUTURE, init_gathering
 
 __tracebackhide__ = True  # for pytest
 _MISSING = object()
@@ -134,6 +135,7 @@ def _install() -> None:
         (LOGGER, "exception", partial(threads.log_callback, LOGGER.exception)),
         (random.Random, "seed", _seeded),
         (asyncio.Lock, "acquire", hosts.acquire),
+        (GATHERING_FUTURE, "__init__", init_gathering),
         *escapes.process_methods(),
         (asyncio.BaseEventLoop, "__init__", escaping("it makes an event loop of another kind")),
         (asyncio.SelectorEventLoop, "__init__", make_loop),

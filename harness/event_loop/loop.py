@@ -21,6 +21,8 @@ from select import POLLIN, POLLOUT
 from types import CodeType
 from typing import Any
 
+from quorate.support.omissions import OmissionKind
+
 from .. import outside
 from ..servers.errors import is_disconnect
 from ..user_errors import STAND_INS, is_own, place
@@ -63,6 +65,7 @@ from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 from .threaded import threads
 from .threaded.waking import LoopSleep
+from .unretrieved import ForwardedExceptions, kind_and_place
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
@@ -191,6 +194,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.killed: list[DeterministicTask] = []
         """Tasks that stand still in mid-course. If they were freed, their `finally` would run."""
         self._failed = weakref.WeakKeyDictionary[DeterministicTask, DeterministicTask | None]()
+        self.forwarded = ForwardedExceptions()
         self.turns = self.timers = self._made = self._futures = self._restless = 0
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
@@ -388,8 +392,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def create_future(self) -> asyncio.Future[Any]:
         """Make a future. One for the program has a hash that is the same in every run."""
-        if not is_own(sys._getframe(1).f_code.co_filename):
-            return asyncio.Future(loop=self)
+        maker = sys._getframe(1).f_code
+        if not is_own(maker.co_filename):
+            plain: asyncio.Future[Any] = asyncio.Future(loop=self)
+            if maker.co_name in ("shield", "wrap_future"):
+                self.forwarded.watch(plain)
+            return plain
         future = NumberedFuture(loop=self)
         future.number = self._futures = self._futures + 1
         return future
@@ -536,6 +544,23 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 self.raised(task_name(task), error)
             elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
                 self.raised(task_name(task), error, handled=True)
+
+    def left_unretrieved(self) -> Iterator[Exception]:
+        """The exceptions of tasks and jobs that nobody has asked for, but for a crashed host's."""
+        tasks = [
+            (task, getattr(task, "group", None)) for task in self._failed if task._log_traceback
+        ]
+        jobs = [(job, group) for job, (_, group) in self.threads.unheeded.items()]
+        for future, group in (*tasks, *jobs, *self.forwarded.unasked()):
+            error = future._exception
+            could_ask = not (group and (group.dead or group.held))
+            if could_ask and isinstance(error, Exception) and not _follows_a_death(error):
+                yield error
+
+    def note_unretrieved(self) -> None:
+        """Make a doubt of each exception that is `left_unretrieved`."""
+        for error in self.left_unretrieved():
+            outside.note_omission(OmissionKind.STORED_EXCEPTION.of(kind_and_place(error)))
 
     def waiting(self, *, by_function: bool = False) -> list[str]:
         """Describe the unfinished tasks and threads, with the program's line of each.

@@ -261,6 +261,7 @@ class _ReplayAttempt:
                 if not self.is_resting or self.loop.has_leftovers():
                     with suppress(NondeterministicStep):
                         self.run(self.loop.cancel_all)
+                self.loop.note_unretrieved()
             finally:
                 self.loop.close()
 

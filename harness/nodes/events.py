@@ -166,6 +166,10 @@ class NodeSystem(ABC):
         """False for a program that turns out to be a step-by-step adapter."""
         return True
 
+    def unretrieved(self) -> frozenset[str]:
+        """Name the exceptions that nodes had not retrieved when their runs ended."""
+        return frozenset()
+
     def explained(self, error: UsageError) -> UsageError:
         """Add what the system knows, such as a program's line, to an error in the last reaction."""
         return error

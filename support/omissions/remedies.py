@@ -174,6 +174,7 @@ REMEDIES = {
     "HIDDEN_PROGRESS": _PROJECT,
     "UNCOMPARED_EFFECT": "map them in the adapter",
     "PENDING_WORK": "if it is part of the step, let the code finish it before it answers",
+    "STORED_EXCEPTION": "ask the future for its result, or catch the exception in the task or job",
     "EARLY_ANSWER": "add crashes and overlaps to --stages",
     # Of runs in larger instances
     "NO_LARGER_INSTANCE": "make a size a parameter of the spec",

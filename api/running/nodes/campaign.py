@@ -157,6 +157,7 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
         settled=total.settled + more.settled,
         undecided_progress=total.undecided_progress + more.undecided_progress,
         left_down=total.left_down + more.left_down,
+        unretrieved=total.unretrieved | more.unretrieved,
         error=more.error,
         answers=total.answers + more.answers,
         has_written=total.has_written or more.has_written,

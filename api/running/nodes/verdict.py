@@ -224,6 +224,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
             for name in unreached
             if tester.monitor.scenarios[name].compacts not in result.never_compacted
         )
+    yield from OmissionKind.STORED_EXCEPTION.each(sorted(result.unretrieved))
     yield from OmissionKind.UNMADE_REQUEST.each(result.never_requested)
     yield from OmissionKind.FORBIDDEN_REQUEST.each(result.never_permitted)
     yield from OmissionKind.SPARED_HOST.each(result.never_crashed)

@@ -317,6 +317,7 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
         loop.find_unretrieved()
         loop.threads.find_unretrieved()
         gc.collect(0)  # a future tells of its unread exception when it is freed
+        loop.note_unretrieved()
     return False
 
 

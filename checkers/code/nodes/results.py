@@ -168,3 +168,5 @@ class NodeResult:
     """The error that has ended the work after a failure was found."""
     was_interrupted: bool = False
     seconds: float = 0.0
+    unretrieved: frozenset[str] = frozenset()
+    """The exceptions that lay in a node's futures at the end of a run."""

@@ -241,6 +241,7 @@ class NodeSearch:
         tester = self._tester
         result = self.result
         result.coverage = tester.monitor.coverage()
+        result.unretrieved = tester.system.unretrieved()
         result.never_permitted = tester.workload.forbidden
         result.never_crashed = tuple(x for x in tester.layout.hosts if x not in tester.crashing)
         for at, failure in enumerate(result.failures):

@@ -37,6 +37,7 @@ from ...event_loop.scheduler import (
     unscheduled,
 )
 from ...event_loop.threaded import threads
+from ...event_loop.unretrieved import kind_and_place
 from ...user_errors import BUGS
 from .. import hangs
 from ..base import ClientRequest, FreeNode, introduce
@@ -291,6 +292,11 @@ class NodeLife:
             return self._has_lost_connection or isinstance(error, IncompleteReadError)
         is_closed = isinstance(error, OSError) and error.errno in (errno.ENOTCONN, errno.EBADF)
         return is_closed or isinstance(error, _NETWORK_ERRORS)
+
+    def unretrieved(self) -> Iterator[str]:
+        """Name the exceptions that lie in the node's futures, unless it may survive them."""
+        errors = () if self._is_over else self._run.left_unretrieved()
+        return (kind_and_place(error) for error in errors if not self._survives(error))
 
     def _exit(self, status: int) -> None:
         self._fail(SystemExit(f"os._exit({status}) ({caller()})"))

@@ -53,6 +53,7 @@ class SocketSystem(NodeSystem):
         self._node_class = node_class
         self._compiled: CompiledModules = {}
         self._interception: ExitStack | None = None
+        self._unretrieved: set[str] = set()
 
     def options(self) -> Mapping[str, object]:
         """See `NodeSystem`."""
@@ -64,11 +65,16 @@ class SocketSystem(NodeSystem):
         if self._interception is None:
             self._interception = ExitStack()
             self._interception.enter_context(intercepting())
-        return SocketCluster(self._node_class, setup, self._compiled)
+        return SocketCluster(self._node_class, setup, self._compiled, self._unretrieved)
+
+    def unretrieved(self) -> frozenset[str]:
+        """See `NodeSystem`."""
+        return frozenset(self._unretrieved)
 
     def close(self) -> None:
         """See `NodeSystem`."""
         self._compiled.clear()
+        self._unretrieved.clear()
         if self._interception is not None:
             self._interception.close()
             self._interception = None
@@ -78,11 +84,16 @@ class SocketCluster:
     """The nodes of one run. The garbage collector waits for its end, since finalizers act."""
 
     def __init__(
-        self, node_class: type[SocketNode], setup: ClusterSetup, compiled: CompiledModules
+        self,
+        node_class: type[SocketNode],
+        setup: ClusterSetup,
+        compiled: CompiledModules,
+        unretrieved: set[str],
     ) -> None:
         self._node_class = node_class
         self._setup = setup
         self._compiled = compiled
+        self._unretrieved = unretrieved
         self._folder = tempfile.TemporaryDirectory(prefix="quorate-nodes-", dir=memory_folder())
         self._network = ClusterNetwork(setup.nodes)
         self._lives: dict[str, list[NodeLife]] = {name: [] for name in setup.nodes}
@@ -124,5 +135,6 @@ class SocketCluster:
     def _end_lives(self) -> None:
         for lives in self._lives.values():
             while lives:
+                self._unretrieved.update(lives[-1].unretrieved())
                 lives.pop().close()
         self._network.clear()

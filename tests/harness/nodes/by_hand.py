@@ -61,4 +61,6 @@ def driven(node_class, seed=0, **options):
     with closing(node_class.system()) as system:
         chosen = NodeOptions().updated({**system.options(), **options})
         with closing(system.open(ClusterSetup(("a", "b"), {}, (), seed, chosen))) as cluster:
-            yield ManualDriver(cluster)
+            driver = ManualDriver(cluster)
+            yield driver
+        driver.unretrieved = system.unretrieved()

@@ -217,6 +217,12 @@ def test_a_node_with_sockets_names_the_function_that_has_woken(project, define, 
     assert (sys.gettrace(), threading.gettrace(), time.sleep) == before
 
 
+def test_an_exception_that_a_node_never_retrieves_is_a_doubt(project):
+    ran = project("conform", "tally", "--against", "glue:DropsAJob", "--runs", 3, "--json", "-")
+    doubts = {doubt["kind"]: doubt["subject"] for doubt in json.loads(ran.out)["doubts"]}
+    assert doubts["stored_exception"].startswith("RuntimeError (glue.py:")
+
+
 @pytest.mark.parametrize("command", ["ci", "conform tally"])
 def test_a_pass_names_only_the_claims_that_were_not_judged(project, command):
     extend_manifest(entry("Right"))

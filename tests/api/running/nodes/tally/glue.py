@@ -162,3 +162,13 @@ class NeverRead(Right):
         if request.action != "read":
             super().request(request)
             request.answer()
+
+
+class DropsAJob(Dials):
+    job = None
+
+    async def request(self, request):
+        self.job = self.job or asyncio.create_task(self.flush())
+
+    async def flush(self):
+        raise RuntimeError("the disk is full")

@@ -1,0 +1,128 @@
+"""An exception that lies in a future at the end of a run is named, however it has got there."""
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+import pytest
+
+from quorate.checkers.code.conformance import conform
+from quorate.checkers.code.interleaving.running import run
+from quorate.harness import Control
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.nodes import SocketNode
+from quorate.harness.outside import recording
+from quorate.language import Spec, instantiate, request, require
+from quorate.support.omissions import OmissionKind
+from quorate.tests.harness.nodes.by_hand import driven
+
+
+def fail():
+    raise RuntimeError("the disk is full")
+
+
+async def failing():
+    fail()
+
+
+NAMED = f"test_stored_exceptions.py:{fail.__code__.co_firstlineno + 1})"
+WAYS = {
+    "submit": lambda loop: ThreadPoolExecutor(1).submit(fail),
+    "run_in_executor": lambda loop: loop.run_in_executor(None, fail),
+    "gather": lambda loop: asyncio.gather(failing()),
+    "shield": lambda loop: asyncio.shield(failing()),
+    "run_coroutine_threadsafe": lambda loop: asyncio.run_coroutine_threadsafe(failing(), loop),
+    "shielded gather": lambda loop: asyncio.shield(asyncio.gather(failing())),
+    "gather of jobs": lambda loop: asyncio.gather(loop.run_in_executor(None, fail)),
+}
+
+
+async def retrieve(future):
+    with suppress(RuntimeError):
+        await asyncio.wrap_future(future)
+
+
+def are_named(subjects):
+    return [name.startswith("RuntimeError (") and name.endswith(NAMED) for name in subjects]
+
+
+class Once(Spec):
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        require(self.count == 0)
+        self.count += 1
+
+
+@pytest.mark.parametrize("reads", [False, True], ids=["left", "retrieved"])
+@pytest.mark.parametrize("way", WAYS)
+def test_a_scheduled_adapter_has_the_doubt(way, reads):
+    class Adapter:
+        control = Control.SCHEDULED
+        future = None
+
+        def start(self, parameters, flaws):
+            return Adapter()
+
+        async def apply(self, label, before, after):
+            self.future = WAYS[way](asyncio.get_running_loop())
+
+        def project(self):
+            return {"count": int(self.future is not None)}
+
+        async def close(self):
+            if reads and self.future:
+                await retrieve(self.future)
+
+    found = conform(instantiate(Once), Adapter(), beyond=False, stages=["transitions"])
+    assert found.agreement.value == "conforms"
+    doubts = (x for x in found.omissions(beyond=False) if x.kind is OmissionKind.STORED_EXCEPTION)
+    assert are_named(doubt.subject for doubt in doubts) == ([] if reads else [True])
+
+
+async def hands_over():
+    asyncio.run_coroutine_threadsafe(failing(), asyncio.get_running_loop())
+    await asyncio.sleep(1)
+
+
+async def waits_in_a_thread():
+    loop = asyncio.get_running_loop()
+    await asyncio.to_thread(lambda: asyncio.run_coroutine_threadsafe(failing(), loop).exception())
+
+
+@pytest.mark.parametrize(("program", "named"), [(hands_over, [True]), (waits_in_a_thread, [])])
+def test_an_interleaved_program_has_it_for_a_future_that_it_drops(program, named):
+    with intercepting(), recording() as record:
+        assert run(program, DelayChooser(Schedule()), patience=10_000, limit=60).ending is None
+    assert are_named(doubt.subject for doubt in record.doubts()) == named
+
+
+@pytest.mark.parametrize("then", ["left", "retrieved", "crashed", "survived"])
+@pytest.mark.parametrize("way", [*WAYS, "create_task"])
+def test_a_node_with_sockets_has_it_unless_it_is_excused(way, then):
+    begin = WAYS.get(way, lambda loop: loop.create_task(failing()))
+
+    class Keeper(SocketNode):
+        async def start(self):
+            self.future = None
+
+        async def request(self, request):
+            if self.future:
+                await retrieve(self.future)
+            else:
+                self.future = begin(asyncio.get_running_loop())
+
+        def state(self):
+            return {}
+
+    with driven(Keeper, survives=["RuntimeError"] * (then == "survived")) as driver:
+        driver.ask("a")
+        if then == "retrieved":
+            driver.ask("a")
+        if then == "crashed":
+            driver.crash("a")
+    assert not driver.panics
+    assert are_named(driver.unretrieved) == ([True] if then == "left" else [])
