@@ -15,6 +15,7 @@ from .cpython.rules import ActionRule
 from .cpython.snapshots import Snapshot
 from .values.core import State, Value
 from .values.labels import Trap, Trapped
+from .values.tuples import field_names, field_value, has_fields
 
 _ABSENT = object()
 _MOST_STATES = 1_000
@@ -72,22 +73,32 @@ def _reset_by(
 
 
 def _forgets(initial: Value, old: Value, new: Value) -> bool:
-    """True if a step from `old` to `new` undoes something that has happened since the start."""
+    """True if a step from `old` to `new` undoes something that has happened since the start.
+
+    An `initial` value of another type, such as None, counts as empty.
+    """
     if old in (initial, new):
         return False
-    match initial, old, new:
-        case AbstractSet(), AbstractSet(), AbstractSet():
-            return bool((old ^ initial) & (old ^ new))
-        case Mapping(), Mapping(), Mapping():
-            entries = (initial, old, new)
+    if new == initial:
+        return True
+    match _as_mapping(old), _as_mapping(new):
+        case AbstractSet(), AbstractSet():
+            changed = old ^ initial if isinstance(initial, AbstractSet) else old
+            return bool(changed & (old ^ new))
+        case Mapping() as before, Mapping() as after:
+            first = _as_mapping(initial) if type(initial) is type(old) else {}
             return any(
-                _forgets(*(mapping.get(key, _ABSENT) for mapping in entries))
-                for key in (*initial, *old)
+                _forgets(*(mapping.get(key, _ABSENT) for mapping in (first, before, after)))
+                for key in (*first, *before)
             )
-        case _ if new == initial:
-            return True
-        case _, tuple(), tuple():
-            return bool(new[: len(old)] != old)
-        case int(), int(), int():
-            return bool((old - initial) * (new - old) < 0)
+        case int(), int():
+            gained = old - initial if isinstance(initial, int) else old
+            return bool(gained * (new - old) < 0)
     return True
+
+
+def _as_mapping(value: Value) -> Value:
+    """A record by its fields, a sequence by its positions, and any other value as it is."""
+    if has_fields(value):
+        return {name: field_value(value, name) for name in field_names(value)}
+    return dict(enumerate(value)) if isinstance(value, tuple) else value

@@ -17,15 +17,19 @@ from quorate.language.ir.nodes import (
     Action,
     Apply,
     Assign,
+    Bind,
+    Binder,
     Change,
     Const,
     Expr,
+    For,
     Mutate,
     Op,
     Require,
+    Stmt,
 )
 from quorate.language.ir.types import IntType
-from quorate.language.ir.walk import locals_bound, locals_read, state_read, state_written
+from quorate.language.ir.walk import locals_read, parts_of, reads_names, state_read, state_written
 from quorate.language.outline import SpecOutline, class_machine_of
 from quorate.support.omissions import OmissionKind
 
@@ -63,14 +67,32 @@ def with_kept_volatile(result: CheckResult, instance: Instance) -> CheckResult:
 
 def _always_reset(action: Action) -> Iterator[str]:
     """The variables that each step of an action overwrites, or takes something out of."""
-    own_locals = locals_bound(action.body)
-    for statement in action.body:
+    for statement in _unconditional(action.body):
         match statement:
             case Mutate(change=Change.DISCARD | Change.CLEAR, place=place):
                 yield place.var
-            case Assign(place=place, value=value):
-                if place.var not in state_read(value) and not own_locals & locals_read(value):
-                    yield place.var
+            case Assign(place=place, value=value) if place.var not in _sources(value, action):
+                yield place.var
+
+
+def _unconditional(body: tuple[Stmt, ...]) -> Iterator[Stmt]:
+    """The statements of a body, and those of its loops over constants."""
+    for statement in body:
+        if isinstance(statement, For) and not reads_names(statement.binder):
+            yield from _unconditional(statement.body)
+        else:
+            yield statement
+
+
+def _sources(value: Expr, action: Action) -> frozenset[str]:
+    """The variables that a value is made of, directly or through the locals of its action."""
+    definitions = [part for part in parts_of(action.body) if isinstance(part, Bind | Binder)]
+    used: tuple[object, ...] = (value,)
+    names: frozenset[str] = frozenset()
+    while new := locals_read(used) - names:
+        names |= new
+        used += tuple(definition for definition in definitions if definition.name in new)
+    return state_read(used)
 
 
 def _sampled_resets(instance: Instance, faults: list[Action], wanted: set[str]) -> set[str]:

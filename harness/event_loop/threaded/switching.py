@@ -8,7 +8,6 @@ points. A point without a decision leaves no mark on the run.
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import dis
 import inspect
@@ -159,7 +158,6 @@ def _invoke_callbacks(future: Any) -> None:
 def _with_points(real: Any, owner: type) -> Any:
     of_pool = owner in _POOLS
     is_heeding = of_pool and real.__name__ in _HEEDING
-    is_failing = of_pool and real.__name__ == "set_exception"
 
     @wraps(real)
     def operation(*args: Any, **options: Any) -> Any:
@@ -169,9 +167,6 @@ def _with_points(real: Any, owner: type) -> Any:
         file = sys._getframe(1).f_code.co_filename
         if is_heeding:
             threads.unheeded.pop(args[0], None)
-            here.scheduler.loop.forwarded.note_asked(args[0])
-        elif is_failing and file == asyncio.futures.__file__:
-            here.scheduler.loop.forwarded.keep(args[0])
         # Within Python's library, an operation is a part of another. Jobs have events instead.
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):

@@ -47,6 +47,7 @@ AS_LIST = (
     .replace("stored.add(n)", "stored = [n]")
     .replace("<= 1", "<= 9")
 )
+NESTED = AS_DICT.replace("[Server, int]", "[bool, int]").replace("stored[n]", "stored[True]")
 OWN_CRASH = """
     @crash
     def fail(self, n: Server):
@@ -89,6 +90,11 @@ KEPT = {
     "a recovery appends to it": f"""{AS_LIST}
     def recover(self, node: Server):
         self.stored.append(node)
+    """,
+    "a recovery adds to an entry": f"""{NESTED}
+    def recover(self, node: Server):
+        if True in self.stored:
+            self.stored[True] += 1
     """,
     "no state reaches the reset": f"""{SPEC}
     def recover(self, node: Server):
@@ -180,6 +186,18 @@ def test_check_is_silent_on_a_right_spec(quorate, case, engine):
 def test_other_engines_name_it_if_nodes_crash(quorate, engine, crashes):
     out = told(quorate, SPEC, "--engine", engine, "--set", f"max_crashes={crashes}")
     assert (NAMED in out) is bool(crashes)
+
+
+def test_a_compiled_recovery_may_reload_what_the_variable_has_anyway(quorate):
+    spec = SPEC.replace("self.stored.add(n)", "self.stored.add(n); self.disk.add(n)")
+    spec += """
+    disk: set[Server] = set()
+    def recover(self, node: Server):
+        loaded = {n for n in self.servers if n in self.disk}
+        for _ in self.clients:
+            self.stored = set(loaded)
+    """
+    assert "volatile" not in told(quorate, spec)
 
 
 def test_a_solver_tells_each_crash_by_its_own_bound(quorate):
