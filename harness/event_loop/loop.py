@@ -51,7 +51,6 @@ from .scheduler import (
     AbortReason,
     Deadlocked,
     DelayChooser,
-    HostDied,
     RunAborted,
     Scheduler,
     TaskGroup,
@@ -65,7 +64,7 @@ from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 from .threaded import threads
 from .threaded.waking import LoopSleep
-from .unretrieved import ForwardedExceptions, kind_and_place
+from .unretrieved import StoredExceptions, follows_a_death, group_of
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
@@ -194,7 +193,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.killed: list[DeterministicTask] = []
         """Tasks that stand still in mid-course. If they were freed, their `finally` would run."""
         self._failed = weakref.WeakKeyDictionary[DeterministicTask, DeterministicTask | None]()
-        self.forwarded = ForwardedExceptions()
+        self.stored = StoredExceptions()
         self.turns = self.timers = self._made = self._futures = self._restless = 0
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
@@ -396,7 +395,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         if not is_own(maker.co_filename):
             plain: asyncio.Future[Any] = asyncio.Future(loop=self)
             if maker.co_name in ("shield", "wrap_future"):
-                self.forwarded.watch(plain)
+                self.stored.watch(plain)
             return plain
         future = NumberedFuture(loop=self)
         future.number = self._futures = self._futures + 1
@@ -449,6 +448,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         task = context.get("future") or context.get("task")
         if error is None or isinstance(error, asyncio.CancelledError):
             return
+        group = group_of(context.get("future"))
+        if group is not None and group.dead and not isinstance(error, AssertionError):
+            return  # The host may have been about to ask.
         failed = (future for future in (*self._failed, *self.tasks) if _has_raised(future))
         holder: Any = next((future for future in failed if future._exception is error), None)
         if holder is not None and "future" not in context:  # it may yet be retrieved
@@ -492,7 +494,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             line = innermost_line(list(traceback.walk_tb(error.__traceback__)))
             text = f"it needs a socket's real descriptor ({line})"
             self.scheduler.end(AbortReason(AbortKind.ESCAPED, text, UNSCHEDULABLE))
-        elif not isinstance(error, RunAborted) and not _follows_a_death(error):
+        elif not isinstance(error, RunAborted) and not follows_a_death(error):
             if self.on_error is not None:
                 self.on_error(error)
                 return
@@ -545,22 +547,14 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
                 self.raised(task_name(task), error, handled=True)
 
-    def left_unretrieved(self) -> Iterator[Exception]:
-        """The exceptions of tasks and jobs that nobody has asked for, but for a crashed host's."""
-        tasks = [
-            (task, getattr(task, "group", None)) for task in self._failed if task._log_traceback
-        ]
-        jobs = [(job, group) for job, (_, group) in self.threads.unheeded.items()]
-        for future, group in (*tasks, *jobs, *self.forwarded.unasked()):
-            error = future._exception
-            could_ask = not (group and (group.dead or group.held))
-            if could_ask and isinstance(error, Exception) and not _follows_a_death(error):
-                yield error
+    def left_unretrieved(self) -> list[str]:
+        """Name the exceptions of tasks and jobs that still lie in futures."""
+        return sorted(self.stored.names(self._failed, self.tasks))
 
     def note_unretrieved(self) -> None:
         """Make a doubt of each exception that is `left_unretrieved`."""
-        for error in self.left_unretrieved():
-            outside.note_omission(OmissionKind.STORED_EXCEPTION.of(kind_and_place(error)))
+        for name in self.left_unretrieved():
+            outside.note_omission(OmissionKind.STORED_EXCEPTION.of(name))
 
     def waiting(self, *, by_function: bool = False) -> list[str]:
         """Describe the unfinished tasks and threads, with the program's line of each.
@@ -631,11 +625,6 @@ def _assign(task: object, attributes: dict[str, object]) -> None:
 
 def _has_raised(task: Any) -> bool:
     return task.done() and task._exception is not None
-
-
-def _follows_a_death(error: BaseException | None) -> bool:
-    """True if it was raised while the code of a dead host was unwound."""
-    return error is not None and (type(error) is HostDied or _follows_a_death(error.__context__))
 
 
 def _has_false_descriptor(error: BaseException) -> bool:

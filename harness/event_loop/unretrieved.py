@@ -1,6 +1,8 @@
 """Finds the exceptions that still lie in futures at the end of a run.
 
 A program that keeps a future may ask for its outcome at any time, so this is no failure.
+Nothing here hashes a future or keeps an exception alive: that would change the order of the
+program's sets, and the moments at which its objects are finalized.
 """
 
 from __future__ import annotations
@@ -8,62 +10,100 @@ from __future__ import annotations
 import asyncio
 import traceback
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any
 
-from .frames import innermost_line
-from .scheduler import Scheduler, TaskGroup
+from .frames import await_stack, innermost_line
+from .scheduler import HostDied, Scheduler, TaskGroup
 from .threaded.threads import current_group
 
 GATHERING_FUTURE = vars(asyncio.tasks)["_GatheringFuture"]
 _init_gathering = GATHERING_FUTURE.__init__
+_WAIT = vars(asyncio.tasks)["_wait"].__code__
 
 
-class ForwardedExceptions:
-    """The futures to which asyncio hands on exceptions, and so retrieves them only in name.
+class StoredExceptions:
+    """The exceptions of a run's tasks and jobs, in their own futures or in others.
 
-    `gather`, `shield`, `run_in_executor` and `run_coroutine_threadsafe` all do that.
-    No future is hashed here, since that would change the order of the program's sets.
+    `gather`, `shield`, `run_in_executor` and `run_coroutine_threadsafe` retrieve an exception only
+    to hand it on to another future.
     """
 
     def __init__(self) -> None:
-        self._watched: dict[int, tuple[weakref.ref[Any], TaskGroup | None]] = {}
-        self._kept: dict[int, Any] = {}
+        self.is_excused: Callable[[Exception], bool] = lambda _: False
+        self._watched: dict[int, weakref.ref[Any]] = {}
+        self._of_jobs: dict[object, tuple[str, TaskGroup | None]] = {}
 
     def watch(self, future: Any) -> None:
-        """Watch a future for as long as it lives. One of asyncio then reports by itself."""
-        forget = partial(self._watched.pop, id(future))
-        self._watched[id(future)] = weakref.ref(future, forget), current_group()
+        """Watch a future of asyncio for as long as it lives. Then it reports by itself."""
+        future._quorate_group = current_group()
+        self._watched[id(future)] = weakref.ref(future, partial(self._watched.pop, id(future)))
 
-    def keep(self, future: Any) -> None:
-        """Watch a failed future of `concurrent.futures`, which would be freed without a word."""
-        if _is_unasked(future):
-            self._kept[id(future)] = future
-            self.watch(future)
+    def note_failed(self, job: Any, error: BaseException) -> None:
+        """Note the exception of a future of `concurrent.futures`, which is freed without a word."""
+        if not hasattr(job, "_quorate_key"):
+            job._quorate_key = object()
+            self._of_jobs[job._quorate_key] = self._name(error), current_group()
 
-    def note_asked(self, future: Any) -> None:
-        """Note, as asyncio does for its own, that such a future was asked for its outcome."""
-        future._log_traceback = False
-        self._kept.pop(id(future), None)
+    def note_heeded(self, job: Any) -> None:
+        """Note that the outcome of such a future was retrieved, or is not wanted."""
+        self._of_jobs.pop(vars(job).setdefault("_quorate_key", None), None)
 
-    def unasked(self) -> Iterator[tuple[Any, TaskGroup | None]]:
-        """The futures whose exception nobody has asked for, with their groups."""
-        for reference, group in self._watched.copy().values():
-            if (future := reference()) is not None and _is_unasked(future):
-                yield future, group
+    def _judged(self, failed_tasks: Iterable[Any]) -> list[Any]:
+        """Return asyncio's futures with unread exceptions. Each is named or excused only once."""
+        futures = [future for future in (*failed_tasks, *self._living()) if future._log_traceback]
+        for future in futures:
+            if not hasattr(future, "_quorate_name"):
+                future._quorate_name = self._name(future._exception)
+        return futures
+
+    def names(self, failed_tasks: Iterable[Any], running_tasks: Iterable[Any]) -> set[str]:
+        """Name the exceptions that the program could have retrieved by now."""
+        found = [*self._of_jobs.values()]
+        if futures := self._judged(failed_tasks):
+            awaited = set(map(id, self._awaited_with_others(running_tasks)))
+            left = (future for future in futures if id(future) not in awaited)
+            found += ((future._quorate_name, group_of(future)) for future in left)
+        return {name for name, group in found if name and not _is_stopped(group)}
+
+    def _living(self) -> Iterator[Any]:
+        return filter(None, (reference() for reference in self._watched.copy().values()))
+
+    def _awaited_with_others(self, tasks: Iterable[Any]) -> Iterator[Any]:
+        """The futures of each `gather` and `wait` that is under way."""
+        for future in self._living():
+            if isinstance(future, GATHERING_FUTURE) and not future.done():
+                yield from future._children
+        for task in tasks:
+            for frame, _ in await_stack(task.get_coro()):
+                if frame.f_code is _WAIT:
+                    yield from frame.f_locals["fs"]
+
+    def _name(self, error: BaseException) -> str:
+        """The class and the place, since a message may differ between runs; empty if excused."""
+        if not isinstance(error, Exception) or follows_a_death(error) or self.is_excused(error):
+            return ""
+        lines = [*traceback.walk_tb(error.__traceback__)]
+        return f"{type(error).__name__} ({innermost_line(lines)})"
 
 
 def init_gathering(scheduler: Scheduler, future: Any, *args: Any, **options: Any) -> None:
     """Make the future of `gather`, and watch it."""
     _init_gathering(future, *args, **options)
-    scheduler.loop.forwarded.watch(future)
+    scheduler.loop.stored.watch(future)
 
 
-def kind_and_place(error: BaseException) -> str:
-    """Name an exception without its message, which may differ from run to run."""
-    return f"{type(error).__name__} ({innermost_line([*traceback.walk_tb(error.__traceback__)])})"
+def group_of(future: object) -> TaskGroup | None:
+    """The group of a task, or that which has made a watched future."""
+    return getattr(future, "group" if isinstance(future, asyncio.Task) else "_quorate_group", None)
 
 
-def _is_unasked(future: Any) -> bool:
-    return getattr(future, "_log_traceback", True)
+def _is_stopped(group: TaskGroup | None) -> bool:
+    """True if the group has no chance to ask for an exception."""
+    return group is not None and (group.dead or group.held)
+
+
+def follows_a_death(error: BaseException | None) -> bool:
+    """True if it was raised while the code of a dead host was unwound."""
+    return error is not None and (type(error) is HostDied or follows_a_death(error.__context__))

@@ -174,7 +174,9 @@ REMEDIES = {
     "HIDDEN_PROGRESS": _PROJECT,
     "UNCOMPARED_EFFECT": "map them in the adapter",
     "PENDING_WORK": "if it is part of the step, let the code finish it before it answers",
-    "STORED_EXCEPTION": "ask the future for its result, or catch the exception in the task or job",
+    "STORED_EXCEPTION": (
+        "catch it in the task or job, or ask for the result, at the latest in an adapter's `close`"
+    ),
     "EARLY_ANSWER": "add crashes and overlaps to --stages",
     # Of runs in larger instances
     "NO_LARGER_INSTANCE": "make a size a parameter of the spec",

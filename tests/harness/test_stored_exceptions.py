@@ -3,9 +3,11 @@
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from weakref import WeakSet
 
 import pytest
 
+from quorate import api
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness import Control
@@ -93,7 +95,33 @@ async def waits_in_a_thread():
     await asyncio.to_thread(lambda: asyncio.run_coroutine_threadsafe(failing(), loop).exception())
 
 
-@pytest.mark.parametrize(("program", "named"), [(hands_over, [True]), (waits_in_a_thread, [])])
+async def asks_too_early():
+    with suppress(TimeoutError):
+        asyncio.run_coroutine_threadsafe(failing(), asyncio.get_running_loop()).result(0)
+    await asyncio.sleep(1)
+
+
+async def relies_on_finalizers():
+    living = WeakSet()
+
+    async def holding():
+        living.add(_held := asyncio.Event())
+        fail()
+
+    asyncio.run_coroutine_threadsafe(holding(), asyncio.get_running_loop())
+    await asyncio.sleep(1)
+    assert not living
+
+
+@pytest.mark.parametrize(
+    ("program", "named"),
+    [
+        (hands_over, [True]),
+        (asks_too_early, [True]),
+        (relies_on_finalizers, [True]),
+        (waits_in_a_thread, []),
+    ],
+)
 def test_an_interleaved_program_has_it_for_a_future_that_it_drops(program, named):
     with intercepting(), recording() as record:
         assert run(program, DelayChooser(Schedule()), patience=10_000, limit=60).ending is None
@@ -126,3 +154,40 @@ def test_a_node_with_sockets_has_it_unless_it_is_excused(way, then):
             driver.crash("a")
     assert not driver.panics
     assert are_named(driver.unretrieved) == ([True] if then == "left" else [])
+
+
+@pytest.mark.parametrize(
+    "join", [asyncio.wait, lambda tasks: asyncio.gather(*tasks, return_exceptions=True)]
+)
+def test_a_node_may_still_wait_for_the_other_tasks_of_a_broadcast(join):
+    class Broadcaster(SocketNode):
+        async def start(self): ...
+
+        async def request(self, request):
+            await join([asyncio.create_task(failing()), asyncio.create_task(asyncio.sleep(9))])
+
+        def state(self):
+            return {}
+
+    with driven(Broadcaster) as driver:
+        driver.ask("a")
+    assert not driver.panics
+    assert not driver.unretrieved
+
+
+async def careful_host():
+    task = asyncio.create_task(failing())
+    gathered = asyncio.gather(failing())
+    await asyncio.sleep(1)
+    await retrieve(task)
+    await retrieve(gathered)
+
+
+async def with_careful_host():
+    await asyncio.wait([asyncio.create_task(careful_host())])
+
+
+def test_a_host_may_be_killed_before_it_asks():
+    found = api.interleave(with_careful_host, faults=["kill=careful_host"], schedules=50, workers=1)
+    assert "nothing found" in repr(found)
+    assert not any(omission.is_doubt for omission in found.omissions)

@@ -30,6 +30,7 @@ from .tracing import LAYS_POINTS
 
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
 """The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""
+_STORING_EXCEPTIONS = "/asyncio/futures.py", "/concurrent/futures/thread.py"
 _invoke = vars(Future)["_invoke_callbacks"]
 _LOCK = "acquire release __enter__ __exit__"
 _QUEUE = "put get put_nowait get_nowait empty qsize"
@@ -155,9 +156,25 @@ def _invoke_callbacks(future: Any) -> None:
         future._done_callbacks = callbacks
 
 
+def _heeding(real: Any) -> Any:
+    @wraps(real)
+    def ask(job: Any, *args: Any, **options: Any) -> Any:
+        try:
+            return real(job, *args, **options)
+        finally:
+            # A wait that has timed out has retrieved nothing.
+            is_heeded = job._exception is not None or real.__name__ == "cancel"
+            if is_heeded and here.scheduler is not None:
+                here.scheduler.loop.stored.note_heeded(job)
+
+    return ask
+
+
 def _with_points(real: Any, owner: type) -> Any:
     of_pool = owner in _POOLS
     is_heeding = of_pool and real.__name__ in _HEEDING
+    is_failing = of_pool and real.__name__ == "set_exception"
+    real = _heeding(real) if is_heeding else real
 
     @wraps(real)
     def operation(*args: Any, **options: Any) -> Any:
@@ -167,6 +184,8 @@ def _with_points(real: Any, owner: type) -> Any:
         file = sys._getframe(1).f_code.co_filename
         if is_heeding:
             threads.unheeded.pop(args[0], None)
+        elif is_failing and file.endswith(_STORING_EXCEPTIONS):
+            here.scheduler.loop.stored.note_failed(*args)
         # Within Python's library, an operation is a part of another. Jobs have events instead.
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):

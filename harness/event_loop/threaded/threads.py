@@ -257,6 +257,7 @@ class ThreadScheduler:
         for future, (name, group) in [*self.unheeded.items()]:
             if isinstance(future._exception, kinds) and not (group and (group.dead or group.held)):
                 del self.unheeded[future]
+                self.scheduler.loop.stored.note_heeded(future)
                 self.raised(name, future._exception)
 
     def end(self) -> None:

@@ -37,7 +37,6 @@ from ...event_loop.scheduler import (
     unscheduled,
 )
 from ...event_loop.threaded import threads
-from ...event_loop.unretrieved import kind_and_place
 from ...user_errors import BUGS
 from .. import hangs
 from ..base import ClientRequest, FreeNode, introduce
@@ -110,6 +109,8 @@ class NodeLife:
         """True if a connection has ended in this event, or while work was under way until now."""
         self._is_over = False
         """True once nothing counts that its code still does."""
+        self.unretrieved: list[str] = []
+        """Names the exceptions that lie in the futures of the node, while it is up."""
         chance = random.Random(f"{setup.seed} {name} {restarts}")
         schedule = Schedule(seed=chance.getrandbits(62), wall=_WALL, monotonic=_MONOTONIC)
         self._random = chance.getstate()
@@ -120,6 +121,7 @@ class NodeLife:
         run.threads.hook = threading.__excepthook__
         run.threads.on_work = self._work.take_time
         run.on_error = self._raised
+        run.stored.is_excused = self._survives
         run.drivers.on_grpc = self._refuse_grpc
         run.hosts.owner = lambda _: self._host
         run.hosts.on_point = lambda *_: self._pass_point()
@@ -229,6 +231,7 @@ class NodeLife:
     def _report(self) -> None:
         scheduler = self._run.scheduler
         self._reaction.state = self._calls.state(is_busy=self._work.is_under_way)
+        self.unretrieved = self._run.left_unretrieved()  # An excuse may hold only in this event.
         seconds = scheduler.wake_at - scheduler.began - self._event.now / 1000
         self._reaction.timers[TIMER] = round(seconds * 1000, 3) if seconds < NEVER else None
 
@@ -293,11 +296,6 @@ class NodeLife:
         is_closed = isinstance(error, OSError) and error.errno in (errno.ENOTCONN, errno.EBADF)
         return is_closed or isinstance(error, _NETWORK_ERRORS)
 
-    def unretrieved(self) -> Iterator[str]:
-        """Name the exceptions that lie in the node's futures, unless it may survive them."""
-        errors = () if self._is_over else self._run.left_unretrieved()
-        return (kind_and_place(error) for error in errors if not self._survives(error))
-
     def _exit(self, status: int) -> None:
         self._fail(SystemExit(f"os._exit({status}) ({caller()})"))
         raise HostDied
@@ -328,6 +326,7 @@ class NodeLife:
 
     def _stop(self) -> None:
         self._is_over = True
+        self.unretrieved = []
         self._work.end()
         self._run.scheduler.end(AbortReason(AbortKind.STUCK, "the node is down"))
 

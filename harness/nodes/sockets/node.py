@@ -135,6 +135,6 @@ class SocketCluster:
     def _end_lives(self) -> None:
         for lives in self._lives.values():
             while lives:
-                self._unretrieved.update(lives[-1].unretrieved())
+                self._unretrieved.update(lives[-1].unretrieved)
                 lives.pop().close()
         self._network.clear()
