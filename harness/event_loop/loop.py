@@ -64,7 +64,7 @@ from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
 from .threaded import threads
 from .threaded.waking import LoopSleep
-from .unretrieved import StoredExceptions, follows_a_death, group_of
+from .unretrieved import StoredExceptions, follows_a_death, group_of, wrap_unheeding
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
@@ -585,7 +585,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         if cancelled:
             await asyncio.wait(cancelled)
         await self.shutdown_asyncgens()
-        if jobs := [asyncio.wrap_future(job) for job in self.threads.jobs if not job.done()]:
+        if jobs := [wrap_unheeding(job) for job in self.threads.jobs if not job.done()]:
             await asyncio.gather(*jobs, return_exceptions=True)
 
     def close(self) -> None:

@@ -48,6 +48,8 @@ class StoredExceptions:
 
     def note_heeded(self, job: Any) -> None:
         """Note that the outcome of such a future was retrieved, or is not wanted."""
+        if vars(job).pop("_quorate_wrapped", False):  # One retrieval is not the program's.
+            return
         self._of_jobs.pop(vars(job).setdefault("_quorate_key", None), None)
 
     def _judged(self, failed_tasks: Iterable[Any]) -> list[Any]:
@@ -92,6 +94,12 @@ def init_gathering(scheduler: Scheduler, future: Any, *args: Any, **options: Any
     """Make the future of `gather`, and watch it."""
     _init_gathering(future, *args, **options)
     scheduler.loop.stored.watch(future)
+
+
+def wrap_unheeding(job: Any) -> asyncio.Future[Any]:
+    """`wrap_future` for a wait of Quorate's own, after which an exception is still a stored one."""
+    job._quorate_wrapped = True
+    return asyncio.wrap_future(job)
 
 
 def group_of(future: object) -> TaskGroup | None:

@@ -1,8 +1,10 @@
 """An exception that lies in a future at the end of a run is named, however it has got there."""
 
 import asyncio
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from threading import Thread
 from weakref import WeakSet
 
 import pytest
@@ -29,6 +31,11 @@ async def failing():
     fail()
 
 
+def fail_late():
+    time.sleep(5)
+    fail()
+
+
 NAMED = f"test_stored_exceptions.py:{fail.__code__.co_firstlineno + 1})"
 WAYS = {
     "submit": lambda loop: ThreadPoolExecutor(1).submit(fail),
@@ -38,6 +45,10 @@ WAYS = {
     "run_coroutine_threadsafe": lambda loop: asyncio.run_coroutine_threadsafe(failing(), loop),
     "shielded gather": lambda loop: asyncio.shield(asyncio.gather(failing())),
     "gather of jobs": lambda loop: asyncio.gather(loop.run_in_executor(None, fail)),
+}
+LATE_WAYS = {
+    "late submit": lambda loop: ThreadPoolExecutor(1).submit(fail_late),
+    "late run_in_executor": lambda loop: loop.run_in_executor(None, fail_late),
 }
 
 
@@ -60,7 +71,7 @@ class Once(Spec):
 
 
 @pytest.mark.parametrize("reads", [False, True], ids=["left", "retrieved"])
-@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("way", WAYS | LATE_WAYS)
 def test_a_scheduled_adapter_has_the_doubt(way, reads):
     class Adapter:
         control = Control.SCHEDULED
@@ -70,7 +81,7 @@ def test_a_scheduled_adapter_has_the_doubt(way, reads):
             return Adapter()
 
         async def apply(self, label, before, after):
-            self.future = WAYS[way](asyncio.get_running_loop())
+            self.future = (WAYS | LATE_WAYS)[way](asyncio.get_running_loop())
 
         def project(self):
             return {"count": int(self.future is not None)}
@@ -113,9 +124,25 @@ async def relies_on_finalizers():
     assert not living
 
 
+async def returns_before_its_job():
+    ThreadPoolExecutor(1).submit(fail_late)
+
+
+async def asks_in_a_callback():
+    ThreadPoolExecutor(1).submit(fail_late).add_done_callback(lambda job: job.exception())
+
+
+async def gives_its_job_up():
+    with suppress(TimeoutError):
+        await asyncio.wait_for(asyncio.to_thread(fail_late), 1)
+
+
 @pytest.mark.parametrize(
     ("program", "named"),
     [
+        (returns_before_its_job, [True]),
+        (asks_in_a_callback, []),
+        (gives_its_job_up, []),
         (hands_over, [True]),
         (asks_too_early, [True]),
         (relies_on_finalizers, [True]),
@@ -126,6 +153,35 @@ def test_an_interleaved_program_has_it_for_a_future_that_it_drops(program, named
     with intercepting(), recording() as record:
         assert run(program, DelayChooser(Schedule()), patience=10_000, limit=60).ending is None
     assert are_named(doubt.subject for doubt in record.doubts()) == named
+
+
+async def leaves_a_thread():
+    Thread(target=fail_late).start()
+
+
+async def leaves_a_daemon():
+    Thread(target=fail_late, daemon=True).start()
+
+
+async def leaves_a_job_of_a_job():
+    pool = ThreadPoolExecutor(1)
+    pool.submit(lambda: (time.sleep(1), pool.submit(fail_late)))
+
+
+@pytest.mark.parametrize(
+    ("program", "is_named"),
+    [
+        (leaves_a_thread, True),
+        (leaves_a_job_of_a_job, True),
+        (leaves_a_daemon, False),
+        (asks_in_a_callback, False),
+        (waits_in_a_thread, False),
+    ],
+)
+def test_a_thread_that_had_no_time_to_raise_is_a_limit(program, is_named):
+    found = api.interleave(program, schedules=20, workers=1)
+    assert "nothing found" in repr(found)
+    assert any(x.kind is OmissionKind.UNFINISHED_THREAD for x in found.omissions) == is_named
 
 
 @pytest.mark.parametrize("then", ["left", "retrieved", "crashed", "survived"])

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
+from quorate.harness.event_loop.frames import is_pool_worker
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import (
     CANCEL,
@@ -330,9 +331,17 @@ def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
         yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
     if loop.threads.is_main_traced and loop.threads.started:
         yield OmissionKind.BRIEF_MAIN_DELAY.of(f"{MAIN_DELAY * 1000:g} ms")
+    if loop.scheduler.ending is None and _has_unfinished_threads(loop):
+        yield OmissionKind.UNFINISHED_THREAD.of()
     if line := loop.threads.real_locks.skipped_at:
         text = f"threads are not switched at native calls while a real lock may be held ({line})"
         yield OmissionKind.THREAD_SWITCHES.of(text)
+
+
+def _has_unfinished_threads(loop: SimulatedLoop) -> bool:
+    """True if work is left that Python would wait for, although `asyncio.run` does not."""
+    is_busy = any(not is_pool_worker(thread.stack()) for thread in loop.threads.joined_at_exit())
+    return is_busy or any(job._state == "PENDING" for job in loop.threads.jobs)
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:

@@ -60,7 +60,12 @@ T = TypeVar("T")
 
 TIME_LIMIT = 10.0
 MAX_DELAY = 120.0
-_ONLY_OF_A_PASS = OmissionKind.THREAD_SWITCHES, OmissionKind.BRIEF_MAIN_DELAY, OmissionKind.NO_ZEROS
+_ONLY_OF_A_PASS = (
+    OmissionKind.THREAD_SWITCHES,
+    OmissionKind.BRIEF_MAIN_DELAY,
+    OmissionKind.UNFINISHED_THREAD,
+    OmissionKind.NO_ZEROS,
+)
 _PATIENT = 1.0
 """Seconds of delay from which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind

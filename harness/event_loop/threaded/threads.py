@@ -252,6 +252,11 @@ class ThreadScheduler:
         main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
         return [*main, *(f"{thread.name} ({line_and_library(thread.stack())})" for thread in busy)]
 
+    def joined_at_exit(self) -> Iterator[ScheduledThread]:
+        """The busy threads that Python would wait for."""
+        busy = (x for x in self.alive.values() if x.name and not x.real.daemon)
+        return (x for x in busy if not (x.group and (x.group.held or x.group.dead)))
+
     def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
         for future, (name, group) in [*self.unheeded.items()]:
@@ -585,10 +590,7 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        every = threads.alive.values()
-        alive = (x for x in every if not (x.group and (x.group.held or x.group.dead)))
-        is_busy = any(thread.name and not thread.real.daemon for thread in alive)
-        return not is_busy and all(job.done() for job in threads.jobs)
+        return not any(threads.joined_at_exit()) and all(job.done() for job in threads.jobs)
 
     call_plain(lambda: wait(threads.scheduler, have_ended, None))
 
