@@ -46,10 +46,6 @@ WAYS = {
     "shielded gather": lambda loop: asyncio.shield(asyncio.gather(failing())),
     "gather of jobs": lambda loop: asyncio.gather(loop.run_in_executor(None, fail)),
 }
-LATE_WAYS = {
-    "late submit": lambda loop: ThreadPoolExecutor(1).submit(fail_late),
-    "late run_in_executor": lambda loop: loop.run_in_executor(None, fail_late),
-}
 
 
 async def retrieve(future):
@@ -70,8 +66,15 @@ class Once(Spec):
         self.count += 1
 
 
+def left_by(adapter):
+    found = conform(instantiate(Once), adapter, beyond=False, stages=["transitions"])
+    assert found.agreement.value == "conforms"
+    omissions = found.omissions(beyond=False)
+    return [one.subject for one in omissions if one.kind is OmissionKind.STORED_EXCEPTION]
+
+
 @pytest.mark.parametrize("reads", [False, True], ids=["left", "retrieved"])
-@pytest.mark.parametrize("way", WAYS | LATE_WAYS)
+@pytest.mark.parametrize("way", WAYS)
 def test_a_scheduled_adapter_has_the_doubt(way, reads):
     class Adapter:
         control = Control.SCHEDULED
@@ -81,7 +84,7 @@ def test_a_scheduled_adapter_has_the_doubt(way, reads):
             return Adapter()
 
         async def apply(self, label, before, after):
-            self.future = (WAYS | LATE_WAYS)[way](asyncio.get_running_loop())
+            self.future = WAYS[way](asyncio.get_running_loop())
 
         def project(self):
             return {"count": int(self.future is not None)}
@@ -90,10 +93,27 @@ def test_a_scheduled_adapter_has_the_doubt(way, reads):
             if reads and self.future:
                 await retrieve(self.future)
 
-    found = conform(instantiate(Once), Adapter(), beyond=False, stages=["transitions"])
-    assert found.agreement.value == "conforms"
-    doubts = (x for x in found.omissions(beyond=False) if x.kind is OmissionKind.STORED_EXCEPTION)
-    assert are_named(doubt.subject for doubt in doubts) == ([] if reads else [True])
+    assert are_named(left_by(Adapter())) == ([] if reads else [True])
+
+
+def test_it_has_the_doubt_for_a_job_that_ends_after_the_adapter_is_closed():
+    class Adapter:
+        control = Control.SCHEDULED
+        count = 0
+
+        def start(self, parameters, flaws):
+            return Adapter()
+
+        async def apply(self, label, before, after):
+            self.count += 1
+
+        def project(self):
+            return {"count": self.count}
+
+        async def close(self):
+            ThreadPoolExecutor(1).submit(fail_late)
+
+    assert are_named(left_by(Adapter())) == [True]
 
 
 async def hands_over():
