@@ -48,6 +48,7 @@ OPTIONS = (
 )
 """The options of `interleave` that the marker takes."""
 _BRIEF = 2.0  # virtual seconds that a marked test may also take in real time
+_IN_SUMMARY = OmissionKind.NO_ZEROS, OmissionKind.UNFINISHED_THREAD
 
 
 class InterleavedTest:
@@ -85,7 +86,7 @@ class InterleavedTest:
         judged = self._judged
         finding = judged and (judged.kind, plain(judged.reason), judged.found.schedules)
         setattr(main[0], kinds.FINDING, finding)
-        notes = [str(limit) for limit in self._doubts if limit.kind is OmissionKind.NO_ZEROS]
+        notes = [str(limit) for limit in self._doubts if limit.kind in _IN_SUMMARY]
         setattr(main[0], kinds.NOTES, notes)
         for report in reports:
             item.ihook.pytest_runtest_logreport(report=report)

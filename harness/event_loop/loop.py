@@ -457,6 +457,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             self._logged[holder] = {
                 frame.f_code for frame, _ in traceback.walk_stack(sys._getframe())
             }
+            if "asyncgen" in context and program_lines([*traceback.walk_tb(error.__traceback__)]):
+                self.stored.note_failed(holder, error)  # Only the loop's shutdown has read it.
         else:
             kind = "a future" if asyncio.isfuture(task) else "a callback"
             self.raised(task_name(task) if isinstance(task, asyncio.Task) else kind, error)

@@ -41,7 +41,7 @@ class StoredExceptions:
         self._watched[id(future)] = weakref.ref(future, partial(self._watched.pop, id(future)))
 
     def note_failed(self, job: Any, error: BaseException) -> None:
-        """Note the exception of a future of `concurrent.futures`, which is freed without a word."""
+        """Note the exception of a future that is freed without a word, as that of a job is."""
         if not hasattr(job, "_quorate_key"):
             job._quorate_key = object()
             self._of_jobs[job._quorate_key] = self._name(error), current_group()

@@ -152,6 +152,17 @@ async def asks_in_a_callback():
     ThreadPoolExecutor(1).submit(fail_late).add_done_callback(lambda job: job.exception())
 
 
+async def leaves_a_generator():
+    async def generating():
+        try:
+            yield
+        finally:
+            fail()
+
+    generator = asyncio.get_running_loop().kept = generating()
+    await anext(generator)
+
+
 async def gives_its_job_up():
     with suppress(TimeoutError):
         await asyncio.wait_for(asyncio.to_thread(fail_late), 1)
@@ -161,6 +172,7 @@ async def gives_its_job_up():
     ("program", "named"),
     [
         (returns_before_its_job, [True]),
+        (leaves_a_generator, [True]),
         (asks_in_a_callback, []),
         (gives_its_job_up, []),
         (hands_over, [True]),
@@ -179,6 +191,15 @@ async def leaves_a_thread():
     Thread(target=fail_late).start()
 
 
+def leaves_a_callback():
+    ThreadPoolExecutor(1).submit(time.sleep, 500).add_done_callback(lambda _: time.sleep(500))
+
+
+def exits_before_its_thread():
+    Thread(target=time.sleep, args=[500]).start()
+    raise SystemExit
+
+
 async def leaves_a_daemon():
     Thread(target=fail_late, daemon=True).start()
 
@@ -193,6 +214,8 @@ async def leaves_a_job_of_a_job():
     [
         (leaves_a_thread, True),
         (leaves_a_job_of_a_job, True),
+        (leaves_a_callback, True),
+        (exits_before_its_thread, True),
         (leaves_a_daemon, False),
         (asks_in_a_callback, False),
         (waits_in_a_thread, False),
@@ -202,6 +225,18 @@ def test_a_thread_that_had_no_time_to_raise_is_a_limit(program, is_named):
     found = api.interleave(program, schedules=20, workers=1)
     assert "nothing found" in repr(found)
     assert any(x.kind is OmissionKind.UNFINISHED_THREAD for x in found.omissions) == is_named
+
+
+async def awaits_its_job():
+    async def work():
+        await asyncio.to_thread(time.sleep, 0.2)
+
+    await asyncio.create_task(work())
+
+
+def test_a_run_that_an_injected_cancellation_has_ended_has_no_such_limit():
+    found = api.interleave(awaits_its_job, faults=["cancel"], schedules=30, workers=1)
+    assert OmissionKind.UNFINISHED_THREAD not in {one.kind for one in found.omissions}
 
 
 @pytest.mark.parametrize("then", ["left", "retrieved", "crashed", "survived"])

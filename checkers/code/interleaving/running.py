@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
-from quorate.harness.event_loop.frames import is_pool_worker
+from quorate.harness.event_loop.frames import is_pool_worker, program_lines
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import (
     CANCEL,
@@ -233,7 +233,7 @@ def run(
         is_overdue=2 * sum(decision.seconds for decision, _ in scheduler.taken)
         >= loop.threads.expired,
         unfollowed=tuple(loop.files.omissions()),
-        untried=tuple(_untried(loop)),
+        untried=tuple(_untried(loop, has_returned=ending is None and not is_cut_short)),
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
         processor_seconds=time.process_time() - used,
@@ -322,7 +322,7 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
     return False
 
 
-def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
+def _untried(loop: SimulatedLoop, *, has_returned: bool) -> Iterator[Omission]:
     faults = loop.scheduler.chooser.schedule.faults
     power_loss = bool(crashing_functions(faults))
     if mortal_functions(faults):
@@ -331,7 +331,7 @@ def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
         yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
     if loop.threads.is_main_traced and loop.threads.started:
         yield OmissionKind.BRIEF_MAIN_DELAY.of(f"{MAIN_DELAY * 1000:g} ms")
-    if loop.scheduler.ending is None and _has_unfinished_threads(loop):
+    if has_returned and _has_unfinished_threads(loop):
         yield OmissionKind.UNFINISHED_THREAD.of()
     if line := loop.threads.real_locks.skipped_at:
         text = f"threads are not switched at native calls while a real lock may be held ({line})"
@@ -339,9 +339,12 @@ def _untried(loop: SimulatedLoop) -> Iterator[Omission]:
 
 
 def _has_unfinished_threads(loop: SimulatedLoop) -> bool:
-    """True if work is left that Python would wait for, although `asyncio.run` does not."""
-    is_busy = any(not is_pool_worker(thread.stack()) for thread in loop.threads.joined_at_exit())
-    return is_busy or any(job._state == "PENDING" for job in loop.threads.jobs)
+    """True if work is left that Python would wait for: a thread, a job or a job's callback."""
+    for thread in loop.threads.joined_at_exit():
+        stack = thread.stack()
+        if program_lines(stack) or (thread.name and not is_pool_worker(stack)):
+            return True
+    return any(job._state == "PENDING" for job in loop.threads.jobs)
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:

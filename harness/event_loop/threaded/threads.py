@@ -253,9 +253,9 @@ class ThreadScheduler:
         return [*main, *(f"{thread.name} ({line_and_library(thread.stack())})" for thread in busy)]
 
     def joined_at_exit(self) -> Iterator[ScheduledThread]:
-        """The busy threads that Python would wait for."""
-        busy = (x for x in self.alive.values() if x.name and not x.real.daemon)
-        return (x for x in busy if not (x.group and (x.group.held or x.group.dead)))
+        """The threads that Python would wait for, with the idle workers of pools."""
+        joined = (thread for thread in self.alive.values() if not thread.real.daemon)
+        return (x for x in joined if not (x.group and (x.group.held or x.group.dead)))
 
     def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
@@ -590,7 +590,8 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        return not any(threads.joined_at_exit()) and all(job.done() for job in threads.jobs)
+        is_busy = any(thread.name for thread in threads.joined_at_exit())
+        return not is_busy and all(job.done() for job in threads.jobs)
 
     call_plain(lambda: wait(threads.scheduler, have_ended, None))
 

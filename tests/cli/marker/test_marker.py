@@ -53,6 +53,7 @@ PLAIN = (
     "the file was not synced",
     "write kill=count_up",
     "note of Quorate: zeros at a file's end",
+    "note of Quorate: threads that outlived the function",
 )
 RARE = "1 skipped", "typo was never started as a task", " is cancelled (", " is preempted ("
 

@@ -3,6 +3,8 @@
 import asyncio
 import os
 import sys
+import threading
+import time
 import unittest
 import warnings
 from pathlib import Path
@@ -167,3 +169,8 @@ async def test_wider_fixture_by_name_passed(request):
 @pytest.mark.interleave(schedules=3, workers=1, time_limit=600)
 async def test_wider_fixture_by_name_skipped(request):
     request.getfixturevalue("absent")
+
+
+@once
+def test_unjoined_thread_passed():
+    threading.Thread(target=time.sleep, args=[500]).start()
