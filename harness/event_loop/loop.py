@@ -577,6 +577,14 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """True if `cancel_all` has anything to wind up."""
         return bool(self._asyncgens or self.threads.jobs) or not all(t.done() for t in self.tasks)
 
+    def has_unfinished_threads(self, *, with_daemons: bool = False) -> bool:
+        """True if a thread, a job or a job's callback still has work."""
+        for thread in self.threads.remaining(with_daemons=with_daemons):
+            stack = thread.stack()
+            if program_lines(stack) or (thread.name and not is_pool_worker(stack)):
+                return True
+        return any(job._state == "PENDING" for job in self.threads.jobs)
+
     async def cancel_all(self) -> None:
         """Wind up as `asyncio.run` does."""
         mine = (task for task in self.tasks if task.get_loop() is self)

@@ -22,6 +22,7 @@ from typing import Any, NamedTuple, TypeVar
 from quorate.language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, move_of
 from quorate.language.ir.nodes import Kind as StepKind
 from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Setting
@@ -35,6 +36,7 @@ from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..event_loop.threaded.threads import THREAD_PREFIX
+from ..outside import note_omission
 from ..user_errors import BUGS, UnhandledTaskError
 
 T = TypeVar("T")
@@ -262,6 +264,9 @@ class _ReplayAttempt:
                     with suppress(NondeterministicStep):
                         self.run(self.loop.cancel_all)
                 self.loop.note_unretrieved()
+                # A session may run in a daemon, and then its threads are daemons by default.
+                if self.loop.has_unfinished_threads(with_daemons=True):
+                    note_omission(OmissionKind.UNFINISHED_THREAD.of("the adapter's `close`"))
             finally:
                 self.loop.close()
 

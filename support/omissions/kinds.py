@@ -381,7 +381,7 @@ class OmissionKind(BaseKind):
     OWN_THREAD = _DOUBT, "{}"
     THREAD_SWITCHES = _LIMIT, "{}"
     BRIEF_MAIN_DELAY = _LIMIT, "the main thread is preempted for at most {} at a time"
-    UNFINISHED_THREAD = _LIMIT, "threads that outlived the function were not run to their end"
+    UNFINISHED_THREAD = _LIMIT, "threads that outlived {} were not run to their end"
     UNUSED_LIBRARY = _DOUBT, "no line of {} ran while there were several threads"
     UNFOLLOWED_WRITE = _DOUBT, "crashes lost nothing of some files: {}"
     REFUSED_CONNECTION = _DOUBT, "{}"

@@ -261,7 +261,7 @@ REMEDIES = {
     "OWN_THREAD": "set `threaded = True` in the adapter",
     "THREAD_SWITCHES": "add --lines or --library, or use another tool for data races",
     "BRIEF_MAIN_DELAY": "move the work that may be late into a thread of its own",
-    "UNFINISHED_THREAD": "join them, or shut their pool down, before the function returns",
+    "UNFINISHED_THREAD": "join them, or shut their pool down, before it returns",
     "UNUSED_LIBRARY": "name a library that the threads use",
     "UNFOLLOWED_WRITE": (
         "write with `open` or `os`, in a folder that the run makes and the restart reads"

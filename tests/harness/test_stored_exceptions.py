@@ -66,11 +66,11 @@ class Once(Spec):
         self.count += 1
 
 
-def left_by(adapter):
+def left_by(adapter, kind=OmissionKind.STORED_EXCEPTION):
     found = conform(instantiate(Once), adapter, beyond=False, stages=["transitions"])
     assert found.agreement.value == "conforms"
     omissions = found.omissions(beyond=False)
-    return [one.subject for one in omissions if one.kind is OmissionKind.STORED_EXCEPTION]
+    return [one.subject for one in omissions if one.kind is kind]
 
 
 @pytest.mark.parametrize("reads", [False, True], ids=["left", "retrieved"])
@@ -96,7 +96,7 @@ def test_a_scheduled_adapter_has_the_doubt(way, reads):
     assert are_named(left_by(Adapter())) == ([] if reads else [True])
 
 
-def test_it_has_the_doubt_for_a_job_that_ends_after_the_adapter_is_closed():
+def closing_with(program):
     class Adapter:
         control = Control.SCHEDULED
         count = 0
@@ -111,9 +111,13 @@ def test_it_has_the_doubt_for_a_job_that_ends_after_the_adapter_is_closed():
             return {"count": self.count}
 
         async def close(self):
-            ThreadPoolExecutor(1).submit(fail_late)
+            await program()
 
-    assert are_named(left_by(Adapter())) == [True]
+    return Adapter()
+
+
+def test_it_has_the_doubt_for_a_job_that_ends_after_the_adapter_is_closed():
+    assert are_named(left_by(closing_with(returns_before_its_job))) == [True]
 
 
 async def hands_over():
@@ -225,6 +229,14 @@ def test_a_thread_that_had_no_time_to_raise_is_a_limit(program, is_named):
     found = api.interleave(program, schedules=20, workers=1)
     assert "nothing found" in repr(found)
     assert any(x.kind is OmissionKind.UNFINISHED_THREAD for x in found.omissions) == is_named
+
+
+@pytest.mark.parametrize(
+    ("program", "is_named"),
+    [(leaves_a_thread, True), (leaves_a_job_of_a_job, True), (waits_in_a_thread, False)],
+)
+def test_so_is_one_that_outlives_an_adapter(program, is_named):
+    assert bool(left_by(closing_with(program), OmissionKind.UNFINISHED_THREAD)) == is_named
 
 
 async def awaits_its_job():

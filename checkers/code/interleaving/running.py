@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
-from quorate.harness.event_loop.frames import is_pool_worker, program_lines
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import (
     CANCEL,
@@ -331,20 +330,11 @@ def _untried(loop: SimulatedLoop, *, has_returned: bool) -> Iterator[Omission]:
         yield OmissionKind.NO_ZEROS.of(f"the fault `{ZEROS}`")
     if loop.threads.is_main_traced and loop.threads.started:
         yield OmissionKind.BRIEF_MAIN_DELAY.of(f"{MAIN_DELAY * 1000:g} ms")
-    if has_returned and _has_unfinished_threads(loop):
-        yield OmissionKind.UNFINISHED_THREAD.of()
+    if has_returned and loop.has_unfinished_threads():
+        yield OmissionKind.UNFINISHED_THREAD.of("the function")
     if line := loop.threads.real_locks.skipped_at:
         text = f"threads are not switched at native calls while a real lock may be held ({line})"
         yield OmissionKind.THREAD_SWITCHES.of(text)
-
-
-def _has_unfinished_threads(loop: SimulatedLoop) -> bool:
-    """True if work is left that Python would wait for: a thread, a job or a job's callback."""
-    for thread in loop.threads.joined_at_exit():
-        stack = thread.stack()
-        if program_lines(stack) or (thread.name and not is_pool_worker(stack)):
-            return True
-    return any(job._state == "PENDING" for job in loop.threads.jobs)
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:

@@ -252,10 +252,10 @@ class ThreadScheduler:
         main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
         return [*main, *(f"{thread.name} ({line_and_library(thread.stack())})" for thread in busy)]
 
-    def joined_at_exit(self) -> Iterator[ScheduledThread]:
-        """The threads that Python would wait for, with the idle workers of pools."""
-        joined = (thread for thread in self.alive.values() if not thread.real.daemon)
-        return (x for x in joined if not (x.group and (x.group.held or x.group.dead)))
+    def remaining(self, *, with_daemons: bool = False) -> Iterator[ScheduledThread]:
+        """The threads of the hosts that still run, with the idle workers of pools."""
+        alive = (x for x in self.alive.values() if with_daemons or not x.real.daemon)
+        return (x for x in alive if not (x.group and (x.group.held or x.group.dead)))
 
     def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
@@ -590,7 +590,7 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        is_busy = any(thread.name for thread in threads.joined_at_exit())
+        is_busy = any(thread.name for thread in threads.remaining())
         return not is_busy and all(job.done() for job in threads.jobs)
 
     call_plain(lambda: wait(threads.scheduler, have_ended, None))
