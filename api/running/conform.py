@@ -401,7 +401,7 @@ def _campaign(
 ) -> tuple[list[ChosenInstance], CampaignResult]:
     from quorate.checkers.code.conformance import CoverageGoal
     from quorate.checkers.code.conformance.campaign import run_campaign
-    from quorate.checkers.code.conformance.engine import ConformanceOptions
+    from quorate.checkers.code.conformance.inputs import ConformanceOptions
     from quorate.checkers.code.places.unreached import FunctionRecorder, recording_functions
 
     from .small_instances import InstanceChooser

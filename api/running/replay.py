@@ -268,7 +268,7 @@ def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) ->
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from quorate.checkers.code.conformance.overlap import tester_of
+    from quorate.checkers.code.conformance.saved_cases import tester_of
     from quorate.checkers.code.interleaving.result import SavedSchedule
 
     ended = _run(loaded, None)

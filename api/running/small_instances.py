@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from quorate.checkers.code.conformance.engine import ExploredInstance, explore
+from quorate.checkers.code.conformance.inputs import ExploredInstance, explore
 from quorate.checkers.code.stages import CampaignCounts
 from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import SecondOpinion

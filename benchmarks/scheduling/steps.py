@@ -19,8 +19,9 @@ from quorate.api.catalog.model import Model
 from quorate.api.catalog.registry import find
 from quorate.api.running.instances import build
 from quorate.checkers.code.conformance import CoverageGoal
-from quorate.checkers.code.conformance.engine import ConformanceOptions, TransitionTester, explore
+from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
 from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
+from quorate.checkers.code.conformance.transitions.search import TransitionTester
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.support.limits import NO_DEADLINE

@@ -24,7 +24,7 @@ from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 
 from ..stages import CampaignStage, stages_named
-from .engine import ConformanceOptions
+from .inputs import ConformanceOptions
 from .one_instance import run_from
 from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
 

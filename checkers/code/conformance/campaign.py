@@ -22,11 +22,12 @@ from quorate.traces.trace import Setting
 from ..stages import CampaignStage
 from .campaign_plan import TRANSITIONS, Part, Work
 from .campaign_work import SECONDS, CampaignWork, Finding, InstanceFamily
-from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
+from .inputs import ConformanceOptions, ExploredInstance, explore
 from .result import Conformance, DivergenceGroup
+from .runner.timeouts import StopReason
 from .tested_guards import combined
-from .timeouts import StopReason
 from .totals import total, total_overlaps, with_contacts
+from .transitions.search import TransitionTester
 from .turns import Task
 from .wrong_results import result_group
 
@@ -120,8 +121,8 @@ class _Campaign(CampaignWork):
             return bool(self.reasons) and not result.groups  # A search repeats its own failures.
         if result.groups[0].trace.meta.keys is not None or result.groups[0].guard is not None:
             return False  # One process takes the runs with several keys, and tests the guards.
-        from .larger.drawing import SpecRun
         from .larger.driving import CodeUnderTest
+        from .runner.runs import SpecRun
 
         code = CodeUnderTest(self.adapter, options.flaws, options.step_limit, NO_DEADLINE)
         trace = result.groups[0].trace

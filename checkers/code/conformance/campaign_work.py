@@ -27,18 +27,19 @@ from quorate.traces.trace import Outcome, Setting, stored
 
 from ..stages import CampaignCounts, CampaignStage
 from .campaign_plan import TRANSITIONS, CampaignPlan, Part, Work
-from .engine import ConformanceOptions, ExploredInstance, TransitionTester
+from .inputs import ConformanceOptions, ExploredInstance
 from .result import CrashCoverage, DivergenceGroup, LargerCoverage, OverlapCoverage
+from .runner.timeouts import StopReason
 from .tested_guards import GuardVerdict, TestedGuard
-from .timeouts import StopReason
+from .transitions.search import TransitionTester
 from .turns import Steps, Task, Turns
 
 if TYPE_CHECKING:
+    from .crashes.search import CrashTester
     from .graph import SpecGraph
     from .larger import AgreedRuns, LargerRuns
-    from .overlap.crashes import CrashTester
-    from .overlap.runner import CaseRunner
-    from .overlap.states import SampledStates
+    from .runner.scheduled import CaseRunner
+    from .sampling.states import SampledStates
 
 T = TypeVar("T")
 Runner = TypeVar("Runner", bound="CaseRunner")
@@ -199,7 +200,7 @@ class CampaignWork:
 
     def _in_small(self, tester: TransitionTester) -> _StartStates:
         """A sample of the states of a graph. All parts share it, with the steps that it knows."""
-        from .overlap.states import GraphStates
+        from .sampling.states import GraphStates
 
         if tester.spec not in self.small_starts:
             states = GraphStates(tester.spec, self.options.seed)
@@ -208,7 +209,7 @@ class CampaignWork:
 
     def _in_larger(self) -> list[_StartStates]:
         """The larger instances in which the code has agreed with random runs."""
-        from .overlap.running import OverlapTester
+        from .overlaps.search import OverlapTester
 
         options = self.options
         for instance, runs in self.agreed[len(self.larger_starts) :]:
@@ -343,7 +344,7 @@ class CampaignWork:
         )
 
     def _crash(self, part: Part) -> Steps:
-        from .overlap.crashes import CrashTester
+        from .crashes.search import CrashTester
 
         left = part.amount
         for start, parts in self._divided(self._starts(part)):
@@ -377,7 +378,7 @@ class CampaignWork:
             self.finding = Finding(CampaignStage.CRASHES, about, instance, group)
 
     def _lose_answers(self, part: Part) -> Steps:
-        from .overlap.lost_answers import LostAnswerTester
+        from .crashes.lost_answers import LostAnswerTester
 
         if not loses_answers(self.adapter):
             why = "the adapter has `lost_answers = False`"
@@ -440,7 +441,7 @@ class CampaignWork:
             self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
 
     def _overlap(self, part: Part) -> Steps:
-        from .overlap.running import OverlapTester
+        from .overlaps.search import OverlapTester
 
         left = part.amount
         for (about, instance, states), parts in self._divided(self._starts(part)):

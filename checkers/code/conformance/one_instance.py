@@ -22,7 +22,7 @@ from ...specs.string_coverage import untried_in
 from ..modules import implementation_modules
 from ..stages import CampaignStage
 from .campaign import InstanceFamily, run
-from .engine import ConformanceOptions
+from .inputs import ConformanceOptions
 from .result import Conformance
 
 _NO_FAMILY = Omission(

@@ -20,11 +20,11 @@ from quorate.language.ir.nodes import SourceSpan
 from quorate.traces.trace import Outcome, Setting, Trace, stored
 
 from ...specs.explorer.queries.graph import graph_of
-from ..conformance.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from ..conformance.graph import SpecGraph
 from ..conformance.moves import CoverageGraph, edge_coverage
 from ..conformance.planning import ShortestPathTree, plan_walks
-from ..conformance.timeouts import StopReason, run_with_timeouts
+from ..conformance.runner.timeouts import StopReason, run_with_timeouts
+from ..conformance.transitions.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 
 STATES = 10_000
 """The maximum number of states explored per instance."""

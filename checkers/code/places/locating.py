@@ -39,8 +39,8 @@ from quorate.support.omissions import CodeLine
 from quorate.support.processes import ProcessDied, ProcessPool
 from quorate.traces.trace import StepOverlap, Trace, stored
 
-from ..conformance.overlap import tester_of
-from ..conformance.overlap.runner import lane_name
+from ..conformance.runner.scheduled import lane_name
+from ..conformance.saved_cases import tester_of
 from ..interleaving.result import SavedSchedule
 from ..interleaving.running import run
 from ..interleaving.search import run_silenced

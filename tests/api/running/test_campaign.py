@@ -11,11 +11,12 @@ from uuid import uuid4
 
 import pytest
 
-from quorate.checkers.code.conformance import engine, larger
-from quorate.checkers.code.conformance.overlap.crashes import CrashTester
-from quorate.checkers.code.conformance.overlap.running import OverlapTester
-from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
-from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.checkers.code.conformance import larger
+from quorate.checkers.code.conformance.crashes.search import CrashTester
+from quorate.checkers.code.conformance.overlaps.search import OverlapTester
+from quorate.checkers.code.conformance.runner.timeouts import StopReason
+from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
+from quorate.checkers.code.conformance.transitions import search as engine
 from quorate.checkers.code.conformance.turns import Turns
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed

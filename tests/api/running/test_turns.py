@@ -13,12 +13,13 @@ from pathlib import Path
 import pytest
 
 from quorate import api
-from quorate.checkers.code.conformance import engine, larger, turns
+from quorate.checkers.code.conformance import larger, turns
 from quorate.checkers.code.conformance.guards import tester as guards
 from quorate.checkers.code.conformance.guards.record import GuardCoverage
-from quorate.checkers.code.conformance.overlap import running
-from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
-from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.checkers.code.conformance.overlaps import search as running
+from quorate.checkers.code.conformance.runner.timeouts import StopReason
+from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
+from quorate.checkers.code.conformance.transitions import search as engine
 from quorate.checkers.code.stages import progress_line
 from quorate.support.limits import Deadline
 from quorate.tests.api.running.test_campaign import (

@@ -29,8 +29,8 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 
-from ..engine import ConformanceOptions
-from ..timeouts import StopReason, run_with_timeouts
+from ..inputs import ConformanceOptions
+from ..runner.timeouts import StopReason, run_with_timeouts
 from .asking import GuardDriver, StepCount
 from .graph import Counterexample, Edge, Reaction, UnguardedGraph
 from .needed import LEAST_STATES, GuardNeeds

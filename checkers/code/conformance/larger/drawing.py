@@ -11,10 +11,9 @@ from dataclasses import dataclass, field
 from itertools import cycle, islice
 from typing import Any, NamedTuple
 
-from quorate.language.values.core import State
-from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 
+from ..runner.runs import SpecRun
 from .steppers import Move, NativeStepper, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01
@@ -34,17 +33,6 @@ _LATE = 4  # places of a kind of step from which such a run may go on
 _STRICT = 0.5  # the share of its walks that put the actions in a nearly fixed order
 _STEEP = 1e12  # the ratio of the highest weight to the lowest in those
 _FAULTY = 0.02, 0.25  # the share of faults: early in such a run, and once there may be a pile
-
-
-class SpecRun(NamedTuple):
-    """A run of a spec."""
-
-    states: tuple[State, ...]
-    labels: tuple[Label, ...] = ()
-
-    def until(self, steps: int) -> SpecRun:
-        """Its first steps."""
-        return SpecRun(self.states[: steps + 1], self.labels[:steps])
 
 
 class RunPlan(NamedTuple):

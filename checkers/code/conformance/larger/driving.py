@@ -32,8 +32,8 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ..result import Divergence
-from ..timeouts import StopReason, W, WalkDriver, run_with_timeouts
-from .drawing import SpecRun
+from ..runner.runs import SpecRun
+from ..runner.timeouts import StopReason, W, WalkDriver, run_with_timeouts
 from .sizes import Parameters
 
 _TEARS = 20  # crashes between the effects of one action in one size: each copies the session

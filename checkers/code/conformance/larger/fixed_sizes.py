@@ -16,7 +16,8 @@ from quorate.language.values.core import Node, State
 from quorate.language.values.labels import Transition, Trap
 from quorate.traces.trace import Outcome, stored
 
-from .drawing import RunDrawer, RunPlan, SpecRun
+from ..runner.runs import SpecRun
+from .drawing import RunDrawer, RunPlan
 from .shrinking import FailureShrinker, followed
 from .steppers import InterpretedStepper
 

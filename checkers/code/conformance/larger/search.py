@@ -30,8 +30,9 @@ from quorate.traces.trace import Outcome, Trace, setting_text
 
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import DivergenceGroup, campaign_meta
-from ..workers import together
-from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
+from ..runner.runs import SpecRun
+from ..runner.workers import together
+from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
 from .keys.search import FEW_KEYS, KeyTester

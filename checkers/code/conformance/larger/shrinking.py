@@ -20,7 +20,7 @@ from quorate.support.limits import Deadline
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import differences
 
-from .drawing import SpecRun
+from ..runner.runs import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
 from .steppers import InterpretedStepper, Move, SpecFailed, claims_of

@@ -8,7 +8,7 @@ import pytest
 from quorate import api
 from quorate.api.cache.entries import source_digest
 from quorate.api.catalog.registry import find
-from quorate.checkers.code.conformance.engine import _not_of_code
+from quorate.checkers.code.conformance.transitions.search import _not_of_code
 from quorate.language.tlaplus import ending
 from quorate.language.tlaplus.evaluation.runtime.registers import Registers
 

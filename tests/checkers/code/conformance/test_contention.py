@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from quorate.checkers.code.conformance.overlap.contention import facts_of
+from quorate.checkers.code.conformance.runner.contention import facts_of
 from quorate.harness.history import SeveralCommits
 
 

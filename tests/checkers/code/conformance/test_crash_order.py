@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.api import conform
-from quorate.checkers.code.conformance.overlap import CrashTester
+from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.harness import Control, Host
 from quorate.language import Spec, crash, invariant, request, require
 from quorate.tests.depth import when_deep

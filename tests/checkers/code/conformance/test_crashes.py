@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.moves import edge_coverage
-from quorate.checkers.code.conformance.overlap import CrashTester, OverlapTester
+from quorate.checkers.code.conformance.overlaps.search import OverlapTester
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.language.instance import instantiate
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
@@ -90,7 +91,7 @@ def test_an_action_that_no_crash_struck_is_named(tested):
 
 
 def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(tested, monkeypatch):
-    roles = "quorate.checkers.code.conformance.overlap.crashes.steps_of_roles"
+    roles = "quorate.checkers.code.conformance.crashes.search.steps_of_roles"
     monkeypatch.setattr(roles, lambda _: {"pay"})
     assert tested("Right", session="PaysByItself")[0].omissions == ()
 

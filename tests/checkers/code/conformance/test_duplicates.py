@@ -6,9 +6,9 @@ from dataclasses import dataclass
 
 import pytest
 
+from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.moves import edge_coverage
-from quorate.checkers.code.conformance.overlap import CrashTester
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.harness import Control, Host
 from quorate.language import Spec, crash, deliver, request, require

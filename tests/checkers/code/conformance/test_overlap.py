@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import project_named
-from quorate.checkers.code.conformance.overlap import sampling
+from quorate.checkers.code.conformance.sampling import sampler as sampling
 from quorate.tests.checkers.code.interleaving.conftest import (
     first_failure_is_enough,
     intercepted_once,

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from quorate.checkers.code.conformance.timeouts import _CallTimer
+from quorate.checkers.code.conformance.runner.timeouts import _CallTimer
 from quorate.harness.lockstep.session_run import InlineExecutor
 
 

@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
-from quorate.checkers.code.conformance.overlap.running import OverlapTester
+from quorate.checkers.code.conformance.overlaps.search import OverlapTester
 from quorate.checkers.code.interleaving import interleave
 from quorate.harness.replay import replay
 from quorate.language import instantiate

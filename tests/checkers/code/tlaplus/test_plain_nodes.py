@@ -7,7 +7,7 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.registry import find
-from quorate.checkers.code.conformance.overlap.cases import client
+from quorate.checkers.code.conformance.runner.cases import client
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.tlaplus.project import change
 from quorate.tests.depth import when_deep

@@ -26,7 +26,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import KeyedSteps, Outcome, stored
 
 from ...result import Divergence
-from ..drawing import SpecRun
+from ...runner.runs import SpecRun
 from ..driving import CodeUnderTest, RunCounts
 from .judging import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 

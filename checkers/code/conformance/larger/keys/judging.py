@@ -17,7 +17,7 @@ from quorate.language.values.labels import Label, Transition, Trap
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import Named
 
-from ..drawing import SpecRun
+from ...runner.runs import SpecRun
 
 SHARED_KINDS = Kind.CRASH, Kind.RESTART, Kind.PARTITION, Kind.HEAL
 """The kinds of step that always concern all keys."""

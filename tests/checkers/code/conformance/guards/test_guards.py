@@ -14,7 +14,7 @@ import pytest
 from quorate import api
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.conformance.guards import tester
-from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.harness import Control, StepRefused
 from quorate.language import (
     Node,

@@ -15,8 +15,8 @@ from typing import TypeVar
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 
-from .cases import IN_TURN, OverlapCase
-from .probes import StepMoment, with_commits
+from ..probes.probes import StepMoment, with_commits
+from ..runner.cases import IN_TURN, OverlapCase
 from .states import SampledStep, call_of
 
 T = TypeVar("T")

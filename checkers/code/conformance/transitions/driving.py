@@ -30,8 +30,8 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting
 
-from .graph import SpecGraph
-from .moves import Mask
+from ..graph import SpecGraph
+from ..moves import Mask
 
 
 @dataclass(frozen=True)

@@ -24,7 +24,7 @@ from quorate.language.values.tla import nodes_of, tla_text
 from quorate.traces.display.events import SYSTEM, message_of
 from quorate.traces.formatting import show
 
-from .cases import Lanes, OverlapCase, client
+from ..runner.cases import Lanes, OverlapCase, client
 from .priorities import LIVE_READER, pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread
 

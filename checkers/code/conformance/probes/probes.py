@@ -24,8 +24,8 @@ from quorate.harness.lockstep.line_tracing import projection_now
 from quorate.harness.user_errors import is_own
 from quorate.traces.partial_states import Named
 
+from ..runner.scheduled import LoneStep
 from .power_loss import OwnedFiles
-from .runner import LoneStep
 
 VISITS = 4
 """The first and the last moments at one await, as of a loop, that are tried."""

@@ -10,6 +10,7 @@ from itertools import chain, islice
 
 import numpy as np
 
+from quorate.checkers.specs.explorer.bfs.search import SearchEnd
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
@@ -26,70 +27,19 @@ from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
-from ...specs.explorer.bfs.search import SearchEnd
-from ...specs.explorer.queries.graph import StateGraph, graph_of
-from ..stages import CampaignStage
+from ...stages import CampaignStage
+from ..graph import SpecGraph
+from ..inputs import ConformanceOptions, ExploredInstance
+from ..moves import Mask, edge_coverage, pairs
+from ..planning import ShortestPathTree, least_steps, plan_walks
+from ..result import Conformance, CoverageGoal, DrivenInstance
+from ..runner.timeouts import StopReason, run_with_timeouts
+from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
-from .graph import SpecGraph
-from .moves import Mask, edge_coverage, pairs
-from .planning import ShortestPathTree, least_steps, plan_walks
-from .python_graph import python_graph
-from .result import Conformance, CoverageGoal, DrivenInstance
-from .timeouts import StopReason, run_with_timeouts
-from .workers import WorkerChannel, together
 
 _STUCK = 3  # hanging calls after which the check gives up
 _FEW = 50  # moves that are not worth a process
-
-
-@dataclass(frozen=True)
-class ConformanceOptions:
-    """The options documented at `conform`."""
-
-    cover: CoverageGoal
-    flaws: tuple[str, ...]
-    beyond: bool
-    larger: Instance | None
-    """The `roomy` of an instance that has none of its own."""
-    workers: int
-    max_states: int | None
-    time_limit: float | None
-    step_limit: float
-    progress: Callable[[str], None]
-    schedules: int | None = None
-    seed: int = 0
-    stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
-    are_stages_named: bool = False
-    strict: bool = False
-    """True if a missing guard or a wrong result is a failure, and not only a doubt."""
-    fail_fast: bool = False
-    """True if a stage ends at its first failure, and looks for no other or shorter one."""
-
-
-@dataclass(frozen=True)
-class ExploredInstance:
-    """The graph of an instance, and the seconds that it took.
-
-    `name` is that in a manifest, if there is one. `is_named` is true if the user has asked for this
-    very instance, so that the verdict cannot do without it. `roomy` is as in `conform`.
-    """
-
-    graph: StateGraph
-    seconds: float
-    name: str = ""
-    is_named: bool = True
-    roomy: Instance | None = None
-
-
-def explore(
-    instance: Instance, max_states: int | None, time_limit: float | None
-) -> ExploredInstance:
-    """Explore an instance as far as the limits allow. Half of the time is left for the code."""
-    deadline = Deadline()
-    explored = graph_of if instance.compiled else python_graph
-    graph = explored(instance, max_states=max_states, time_limit=time_limit and time_limit / 2)
-    return ExploredInstance(graph, deadline.elapsed)
 
 
 @dataclass(eq=False)

@@ -28,16 +28,16 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
-from ..larger.drawing import SpecRun
+from ..probes.probes import StepMoment
+from ..probes.probing import StepProber, awaits_of, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
-from .cases import PAUSED, OverlapCase, OverlappingStep, client, orders
+from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
+from ..runner.runs import SpecRun
+from ..runner.scheduled import CaseRunner
+from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
+from ..sampling.sampler import OverlapSampler
+from ..sampling.states import RunStates, SampledStates, sampled, spread, steered_actions
 from .lanes import DELAY, LaneRun
-from .priorities import LIVE_READER, Likeness, meeting_ranks, ranked
-from .probes import StepMoment
-from .probing import StepProber, awaits_of, is_gated
-from .runner import CaseRunner
-from .sampling import OverlapSampler
-from .states import RunStates, SampledStates, sampled, spread, steered_actions
 
 T = TypeVar("T")
 

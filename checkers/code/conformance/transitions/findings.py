@@ -12,10 +12,10 @@ from quorate.language.values.labels import Label
 from quorate.support.shrinking import shrink
 from quorate.traces.trace import Outcome, Setting, Trace
 
+from ..graph import SpecGraph
+from ..planning import ShortestPathTree
+from ..result import Divergence, DivergenceGroup, campaign_meta
 from .driving import PlannedWalk, WalkFailure
-from .graph import SpecGraph
-from .planning import ShortestPathTree
-from .result import Divergence, DivergenceGroup, campaign_meta
 
 
 class _DivergenceKey(NamedTuple):

@@ -37,9 +37,9 @@ from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 
 from ...judge import Judgement
-from .cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
-from .contention import facts_of, remedy
-from .runner import (
+from ..runner.cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
+from ..runner.contention import facts_of, remedy
+from ..runner.scheduled import (
     ClosestOrder,
     TrialSubjects,
     begun,

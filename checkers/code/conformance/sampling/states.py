@@ -21,12 +21,12 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 
 from ..graph import SpecGraph
-from ..larger.drawing import SpecRun
 from ..moves import edge_coverage
 from ..planning import ShortestPathTree
 from ..roles import sample
 from ..roles.network import lossy_variables
-from .cases import client
+from ..runner.cases import client
+from ..runner.runs import SpecRun
 
 T = TypeVar("T")
 

@@ -9,7 +9,7 @@ from quorate.harness.event_loop.servers.connections import LogEntry
 from quorate.harness.history import Contention, Event, SeveralCommits
 
 from .cases import Lanes
-from .runner import lane_name
+from .scheduled import lane_name
 
 
 def facts_of(

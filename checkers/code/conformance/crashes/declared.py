@@ -22,9 +22,7 @@ from quorate.harness.history import CallerVariables
 from quorate.harness.user_errors import is_adapters_frame, is_foreign
 from quorate.support.omissions import Omission
 
-from .cases import OverlapCase, OverlappingStep
-from .points import CrashPoints
-from .probes import (
+from ..probes.probes import (
     MOST_AWAITS,
     VISITS,
     StateChanges,
@@ -36,7 +34,9 @@ from .probes import (
     point_moment,
     profiling,
 )
-from .runner import LoneStep
+from ..runner.cases import OverlapCase, OverlappingStep
+from ..runner.points import CrashPoints
+from ..runner.scheduled import LoneStep
 
 _NO_HOST = ""
 

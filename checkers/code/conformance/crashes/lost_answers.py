@@ -34,12 +34,12 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving
 from ..graph import SpecGraph
 from ..result import DivergenceGroup
-from .cases import OverlapCase
+from ..runner.cases import OverlapCase
+from ..runner.points import MOST
+from ..runner.scheduled import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
+from ..sampling.sampler import OverlapSampler
+from ..sampling.states import SampledStates, sampled
 from .halfway import is_halfway
-from .points import MOST
-from .runner import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
-from .sampling import OverlapSampler
-from .states import SampledStates, sampled
 
 _POLLS = 400  # requests after the loss, beyond which the code waits for a lock that it has itself
 

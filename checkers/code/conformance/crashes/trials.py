@@ -38,13 +38,12 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 
 from ...judge import Judgement
-from .cases import OverlapCase, OverlappingStep
-from .contention import facts_of
-from .declared import DeclaredHosts
-from .points import CrashPoints
-from .power_loss import InferredHost
-from .probes import StepProbe, projected
-from .runner import (
+from ..probes.power_loss import InferredHost
+from ..probes.probes import StepProbe, projected
+from ..runner.cases import OverlapCase, OverlappingStep
+from ..runner.contention import facts_of
+from ..runner.points import CrashPoints
+from ..runner.scheduled import (
     ClosestOrder,
     LoneStep,
     TrialSubjects,
@@ -53,7 +52,8 @@ from .runner import (
     lane_name,
     observed,
 )
-from .states import steered_actions
+from ..sampling.states import steered_actions
+from .declared import DeclaredHosts
 
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds

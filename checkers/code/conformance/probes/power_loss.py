@@ -17,8 +17,8 @@ from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.support.omissions import Omission, OmissionKind
 
-from .points import MOST, CrashPoints
-from .runner import LoneStep
+from ..runner.points import MOST, CrashPoints
+from ..runner.scheduled import LoneStep
 
 _UNOPENED = "since the restart opens no file in its folder"
 

@@ -38,7 +38,8 @@ from quorate.traces.differences import state_differences
 from quorate.traces.display.events import SYSTEM
 from quorate.traces.formatting import show
 
-from .cases import OverlapCase, OverlappingStep, client
+from ..runner.cases import OverlapCase, OverlappingStep, client
+from ..runner.scheduled import LoneStep
 from .power_loss import FileUse, OwnedFiles
 from .probes import (
     CONTAINERS,
@@ -56,7 +57,6 @@ from .probes import (
     projected,
     unprofiled,
 )
-from .runner import LoneStep
 from .writes import Invocation, WriteMoment, of_the_node
 
 _DEPTH = 4  # objects between a session and its nodes

@@ -30,15 +30,22 @@ from ...interleaving.alarm import BLOCKS
 from ...stages import CRASHES
 from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
+from ..probes.probes import InferredNode, StepMoment, StepProbe
+from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
-from .cases import OverlapCase
+from ..runner.cases import OverlapCase
+from ..runner.scheduled import CaseRunner
+from ..sampling.priorities import (
+    CrashPlaces,
+    CrashTrial,
+    Likeness,
+    ranked,
+    related_first,
+    step_rank,
+)
+from ..sampling.sampler import OverlapSampler
+from ..sampling.states import SampledStates, sampled
 from .declared import HostProber
-from .priorities import CrashPlaces, CrashTrial, Likeness, ranked, related_first, step_rank
-from .probes import InferredNode, StepMoment, StepProbe
-from .probing import StepProber
-from .runner import CaseRunner
-from .sampling import OverlapSampler
-from .states import SampledStates, sampled
 from .trials import CrashInStep, FaultTrial
 
 _IN_GROUP = 4  # crashes in a group of moments, roughly

@@ -1,0 +1,5 @@
+"""Probes run a step alone, to find the points at which it can crash or meet another.
+
+For an adapter that declares no hosts, `probing`, `writes` and `power_loss` infer the node. That
+inference is a fallback and gets no more rules.
+"""

@@ -1,0 +1,1 @@
+"""The runner, which takes the runs that the stages propose."""

@@ -1,0 +1,1 @@
+"""Picks the states and the steps for crashes and overlaps, and puts them in order."""
