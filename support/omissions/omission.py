@@ -49,7 +49,8 @@ class Omission:
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
     `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` replaces the remedy
-    of its kind.
+    of its kind. A doubt with a version in `since` stops only projects whose `strict` names that
+    version or a later one.
     """
 
     kind: BaseKind
@@ -62,6 +63,7 @@ class Omission:
     steps: tuple[str, ...] = field(default=(), compare=False, repr=False)
     accepted: str = field(default="", repr=False)
     own_remedy: str = field(default="", repr=False)
+    since: str = field(default="", repr=False)
 
     @property
     def subjects(self) -> tuple[str, ...]:
