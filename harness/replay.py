@@ -50,8 +50,8 @@ from .lockstep.session_run import (
     ReplayStopped,
     SessionRun,
     is_passive,
-    threaded_run,
 )
+from .lockstep.setup import threaded_run
 from .lockstep.torn_steps import states_after_crash, steps_from
 
 SPEC = "spec"

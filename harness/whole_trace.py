@@ -37,7 +37,8 @@ from .lockstep.external import semantics_for
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.result_record import wrong_result_doubt
 from .lockstep.results import SpecResults, result_differences
-from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun, threaded_run
+from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun
+from .lockstep.setup import threaded_run
 from .lockstep.torn_steps import only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"

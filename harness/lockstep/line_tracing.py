@@ -30,7 +30,8 @@ from ..coroutines import strict_awaiting
 from ..event_loop.scheduler import here
 from ..event_loop.servers.connections import ServerConnections
 from ..event_loop.servers.recording import StatementRecorder
-from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threaded_run
+from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive
+from .setup import threaded_run
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll

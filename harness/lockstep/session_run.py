@@ -15,8 +15,6 @@ from typing import TYPE_CHECKING, Any, Concatenate, NamedTuple, ParamSpec, Proto
 
 from quorate.language.declare.processes import ALL_ENDED, ProcessTable
 from quorate.language.ir.nodes import Kind, SpecIR
-from quorate.language.ir.types import is_string
-from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
@@ -26,7 +24,7 @@ from quorate.support.stalls import OVERTIME, abandon_thread, charged_time, endin
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import Outcome, Setting, Trace
+from quorate.traces.trace import Outcome, Setting
 
 from .. import outside
 from ..adapter import (
@@ -734,46 +732,9 @@ def leave_behind(thread: threading.Thread) -> str:
     return line
 
 
-def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
-    """The time for a call of a session. Steering its processes may take many runs in one."""
-    if isinstance(adapter, ExternalAdapter):
-        return adapter.longest_call(seconds)
-    return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
-
-
-def threaded_run(
-    adapter: AnyAdapter,
-    trace: Trace,
-    ir: SpecIR,
-    seconds: float,
-    semantics: Semantics | None = None,
-) -> SessionRun:
-    """A run for a trace, in a thread of its own, with a time limit for each call.
-
-    With the `semantics` of the spec, the results of steps are compared.
-    """
-    processes = trace.meta.processes
-    calls = ThreadExecutor(call_limit(seconds, adapter, processes))
-    return SessionRun(
-        adapter,
-        trace.variables,
-        calls,
-        seconds,
-        texts=with_strings(ir),
-        processes=processes,
-        results=SpecResults.of(semantics, adapter),
-        semantics=semantics,
-    )
-
-
 def is_passive(ir: SpecIR) -> bool:
     """Return True if a spec has no step that the code could take by itself."""
     return all(action.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for action in ir.actions)
-
-
-def with_strings(ir: SpecIR) -> frozenset[str]:
-    """The variables that may hold strings."""
-    return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
 
 
 def _serve(calls: _Calls, waiter: AsyncCaller) -> None:

@@ -7,7 +7,8 @@ from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
 from quorate.harness.assumptions import Assumptions
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED
+from quorate.harness.lockstep.setup import with_strings
 from quorate.harness.lockstep.torn_steps import ends_after_crash, steps_from
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind

@@ -8,13 +8,8 @@ from dataclasses import dataclass, replace
 
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.lockstep.derived import ShownStep, truth_by_history
-from quorate.harness.lockstep.session_run import (
-    UNAIMED,
-    InlineExecutor,
-    ReplayStopped,
-    SessionRun,
-    with_strings,
-)
+from quorate.harness.lockstep.session_run import UNAIMED, InlineExecutor, ReplayStopped, SessionRun
+from quorate.harness.lockstep.setup import with_strings
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard
 from quorate.language.instance import Instance

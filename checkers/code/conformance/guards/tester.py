@@ -20,7 +20,8 @@ from quorate.harness import outside
 from quorate.harness.adapter import Adapter
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.coroutines import strict_awaiting
-from quorate.harness.lockstep.session_run import ReplayStopped, call_limit
+from quorate.harness.lockstep.session_run import ReplayStopped
+from quorate.harness.lockstep.setup import call_limit
 from quorate.language.guards import Guard
 from quorate.language.observable import unguarded
 from quorate.support.errors import UsageError

@@ -16,10 +16,9 @@ from quorate.harness.lockstep.session_run import (
     InlineExecutor,
     ReplayStopped,
     SessionRun,
-    call_limit,
     is_passive,
-    with_strings,
 )
+from quorate.harness.lockstep.setup import call_limit, with_strings
 from quorate.harness.lockstep.torn_steps import ends_after_crash
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind

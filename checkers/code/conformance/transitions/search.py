@@ -14,7 +14,8 @@ from quorate.checkers.specs.explorer.bfs.search import SearchEnd
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import LONG_WAIT, call_limit
+from quorate.harness.lockstep.session_run import LONG_WAIT
+from quorate.harness.lockstep.setup import call_limit
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds

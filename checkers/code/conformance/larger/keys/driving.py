@@ -14,8 +14,8 @@ from quorate.harness.lockstep.session_run import (
     ReasonParts,
     ReplayStopped,
     SessionRun,
-    with_strings,
 )
+from quorate.harness.lockstep.setup import with_strings
 from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.values.core import State

@@ -1,0 +1,129 @@
+"""Makes the sessions of an adapter, in the same way for campaigns, replays and all other runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
+from dataclasses import dataclass
+
+from quorate.language.declare.processes import ProcessTable
+from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SpecIR
+from quorate.language.ir.types import is_string
+from quorate.language.ir.walk import types_of
+from quorate.language.semantics import Semantics
+from quorate.traces.trace import Trace
+
+from ..adapter import AnyAdapter, Control
+from ..coroutines import strict_awaiting
+from .coverage import ComparedVariableCounts
+from .external import ExternalAdapter
+from .results import SpecResults
+from .session_run import CallExecutor, SessionRun, ThreadExecutor
+
+
+@dataclass(frozen=True)
+class SessionSetup:
+    """All that a session has to know of its spec. `SessionRun` explains the fields.
+
+    Make it once for many sessions, since `results` has a cache. A caller that judges the results of
+    steps itself replaces that field with None.
+    """
+
+    adapter: AnyAdapter
+    patience: float
+    variables: tuple[str, ...]
+    texts: frozenset[str]
+    processes: Sequence[ProcessTable]
+    semantics: Semantics | None
+    results: SpecResults | None
+
+    @classmethod
+    def of(cls, instance: Instance, adapter: AnyAdapter, patience: float) -> SessionSetup:
+        """The setup for runs of an instance."""
+        return cls._of(instance.ir, instance.reference(), instance.processes, adapter, patience)
+
+    @classmethod
+    def of_trace(
+        cls,
+        trace: Trace,
+        ir: SpecIR,
+        semantics: Semantics | None,
+        adapter: AnyAdapter,
+        patience: float,
+    ) -> SessionSetup:
+        """The setup for a trace, whose header has the processes."""
+        return cls._of(ir, semantics, trace.meta.processes, adapter, patience)
+
+    @classmethod
+    def _of(
+        cls,
+        ir: SpecIR,
+        semantics: Semantics | None,
+        processes: Sequence[ProcessTable],
+        adapter: AnyAdapter,
+        patience: float,
+    ) -> SessionSetup:
+        return cls(
+            adapter=adapter,
+            patience=patience,
+            variables=tuple(variable.name for variable in ir.variables),
+            texts=with_strings(ir),
+            processes=processes,
+            semantics=semantics,
+            results=SpecResults.of(semantics, adapter),
+        )
+
+    @property
+    def call_limit(self) -> float:
+        """The seconds that one call of a session may take."""
+        return call_limit(self.patience, self.adapter, self.processes)
+
+    def session(
+        self, calls: CallExecutor, compared: ComparedVariableCounts | None = None
+    ) -> SessionRun:
+        """A new session, which has yet to be started."""
+        return SessionRun(
+            adapter=self.adapter,
+            variables=self.variables,
+            calls=calls,
+            patience=self.patience,
+            compared=compared,
+            texts=self.texts,
+            processes=self.processes,
+            results=self.results,
+            semantics=self.semantics,
+        )
+
+    @contextmanager
+    def threaded(self) -> Iterator[SessionRun]:
+        """A new session in a thread of its own, with a time limit for each call.
+
+        The caller closes the session, since a problem in that may be part of its result.
+        """
+        with strict_awaiting(self.adapter), closing(ThreadExecutor(self.call_limit)) as calls:
+            yield self.session(calls)
+
+
+def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
+    """The time for a call of a session. Steering its processes may take many runs in one."""
+    if isinstance(adapter, ExternalAdapter):
+        return adapter.longest_call(seconds)
+    return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
+
+
+def with_strings(ir: SpecIR) -> frozenset[str]:
+    """The variables that may hold strings."""
+    return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
+
+
+def threaded_run(
+    adapter: AnyAdapter,
+    trace: Trace,
+    ir: SpecIR,
+    seconds: float,
+    semantics: Semantics | None = None,
+) -> SessionRun:
+    """A session as from `SessionSetup.threaded`, for a caller that also closes its `calls`."""
+    setup = SessionSetup.of_trace(trace, ir, semantics, adapter, seconds)
+    return setup.session(ThreadExecutor(setup.call_limit))
