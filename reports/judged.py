@@ -10,6 +10,7 @@ from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from quorate.harness.judgement import ReplayVerdict
 from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
 from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
+from quorate.support.omissions.strictness import Strictness, has_rules
 from quorate.support.results import Status, TestedCode, VerdictEnum
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
@@ -123,6 +124,8 @@ class JobResult:
     """The manifest's acceptances that no doubt needs, which a model's first result carries."""
     is_strict: bool = False
     """True if a doubt keeps this result from passing."""
+    rules: Strictness = True
+    """The value of `strict`, which says which doubts do so."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -181,7 +184,8 @@ class JobResult:
         """The doubts that keep a result from passing which is otherwise as expected."""
         if not self.is_strict or self.as_expected is not CiVerdict.EXPECTED:
             return ()
-        return open_doubts(self.omissions)
+        doubts = open_doubts(self.omissions)
+        return tuple(doubt for doubt in doubts if has_rules(self.rules, doubt.since))
 
     @property
     def document(self) -> Json:

@@ -11,7 +11,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import MISSING, dataclass
 from pathlib import Path
 from types import NoneType, UnionType
-from typing import Any, TypeVar, cast, get_args, get_origin, get_type_hints
+from typing import Any, Literal, TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 from .errors import FileError, UsageError, abridged
 from .files import LARGEST_WRITTEN, from_here, lines_of, read_text
@@ -228,7 +228,7 @@ def _fields(kind: Any) -> tuple[dict[str, Any], dict[str, None]]:
 
 @functools.cache
 def _members(hint: Any) -> list[Any]:
-    members = get_args(hint) if isinstance(hint, UnionType) else [hint]
+    members = get_args(hint) if get_origin(hint) in (Union, UnionType) else [hint]
     return [one for one in members if one is not NoneType]
 
 
@@ -242,6 +242,8 @@ def _container(kind: Any) -> tuple[type, Any]:
 def _fits(value: Any, kind: Any) -> bool:
     if kind in _NAMES:
         return isinstance(value, int | float if kind is float else kind)
+    if get_origin(kind) is Literal:
+        return value in get_args(kind)
     container, item = _container(kind)
     item = item | int if float in _members(item) else item
     return isinstance(value, container) and all(isinstance(one, item) for one in _items(value))
@@ -250,6 +252,8 @@ def _fits(value: Any, kind: Any) -> bool:
 def _described(kind: Any) -> str:
     if kind in _NAMES:
         return _NAMES[kind][0]
+    if get_origin(kind) is Literal:
+        return " or ".join(f'the string "{value}"' for value in get_args(kind))
     container, item = _container(kind)
     items = " or ".join(_NAMES[one][1] for one in _members(item))
     return f"a {'table' if container is dict else 'list'} of {items}"

@@ -11,6 +11,7 @@ from pathlib import Path
 from quorate.checkers.code.stages import stages_named
 from quorate.support import toml
 from quorate.support.errors import UsageError
+from quorate.support.omissions.strictness import Strictness, validate_strictness
 
 from ..folders import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
@@ -30,7 +31,8 @@ class CiConfiguration:
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
     `stages`, `seed` and `fail_fast` are those of the campaigns on code. With `strict`, a missing
     guard or a wrong result fails, and any other doubt that no manifest accepts keeps the project
-    from passing. None leaves that to the `pyproject.toml` above each manifest.
+    from passing. "0.4" has the rules of that version, and True those of 0.3. None leaves the choice
+    to the `pyproject.toml` above each manifest.
     """
 
     manifests: tuple[str, ...]
@@ -43,7 +45,7 @@ class CiConfiguration:
     code_time: int = 60
     stages: tuple[str, ...] | None = None
     seed: int = 0
-    strict: bool | None = None
+    strict: Strictness | None = None
     fail_fast: bool = False
 
     def validate(self) -> None:
@@ -56,6 +58,7 @@ class CiConfiguration:
             raise ManifestError("max_states = 0 (leave it out for no limit)")
         if self.seed >= 1 << 31:
             raise ManifestError(f"seed = {self.seed} (allowed: 0 to {(1 << 31) - 1})")
+        validate_strictness(self.strict)
         if self.stages is not None:
             try:
                 stages_named(self.stages)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
+from quorate.support.omissions.strictness import Strictness
 from quorate.support.toml import TomlTable
 
 from .built_in import manifests_in
@@ -70,8 +71,8 @@ def _nearest(folder: Path, name: str) -> Path | None:
     return None
 
 
-def is_strict(model: Model | Manifest, configuration: CiConfiguration | None = None) -> bool:
-    """Return True if the strict rules apply to a model. Raises ManifestError.
+def strictness(model: Model | Manifest, configuration: CiConfiguration | None = None) -> Strictness:
+    """The setting `strict` that applies to a model. Raises ManifestError.
 
     A `configuration` that has the key decides. Otherwise the nearest `[tool.quorate]` does, at or
     above the model's files, or else at or above the current folder.
@@ -79,7 +80,7 @@ def is_strict(model: Model | Manifest, configuration: CiConfiguration | None = N
     if configuration is not None and configuration.strict is not None:
         return configuration.strict
     settings = _nearest_settings(model)
-    return settings is not None and bool(settings.take("strict", bool, False))
+    return False if settings is None else settings.take("strict", Strictness, False)
 
 
 def code_time_of(model: Model) -> int | None:

@@ -9,11 +9,12 @@ from quorate.checkers.code.stages import CampaignStage, stages_named
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+from quorate.support.omissions.strictness import Strictness
 
 from ..catalog.built_in import is_built_in
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest, load
-from ..catalog.projects import is_strict
+from ..catalog.projects import strictness
 from ..observer import current_observer
 from ..running.conform import ENGINE
 from ..running.engines import EXPLORE, INDUCTION, PROVE
@@ -35,8 +36,10 @@ def with_acceptances(
         for at in own:
             job = found[at]
             # `ci` runs no proof, and a report has the verdict of `ci`.
-            is_job_strict = stops and job.engine not in (PROVE, INDUCTION)
-            found[at] = replace(job, accepted=_accepted(manifest, job), is_strict=is_job_strict)
+            is_strict = bool(stops) and job.engine not in (PROVE, INDUCTION)
+            found[at] = replace(
+                job, accepted=_accepted(manifest, job), is_strict=is_strict, rules=stops
+            )
         first = own[0]
         if stops and of_caller:
             found[first] = replace(found[first], further_doubts=of_caller)
@@ -47,11 +50,11 @@ def with_acceptances(
     return found
 
 
-def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> bool:
-    """True if a doubt keeps a model from passing. Users cannot edit a built-in manifest."""
+def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> Strictness:
+    """The rules by which doubts stop a model. Users cannot edit a built-in manifest."""
     if is_built_in(manifest.path):
-        return bool(configuration.strict)
-    return is_strict(manifest, configuration)
+        return configuration.strict or False
+    return strictness(manifest, configuration)
 
 
 def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:

@@ -33,6 +33,7 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
+from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.results import Status, TestedCode
 from quorate.support.stalls import WorkerStalled
@@ -91,7 +92,7 @@ class ConformanceJob:
     cores: int = 1
     is_saved: bool = False
     """True for a `trace` that an earlier run has left, which `entry` only names."""
-    strict: bool = False
+    strict: Strictness = False
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
     fail_fast: bool = False

@@ -24,7 +24,7 @@ from quorate.support.system import usable_cores
 
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
-from ..catalog.projects import is_strict
+from ..catalog.projects import strictness
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..observer import SharedMeter, notify, progress_meter
 from ..running.conform import ENGINE
@@ -136,7 +136,7 @@ def judge_implementations(
             seed=configuration.seed,
             fail_fast=configuration.fail_fast,
             cores=cores,
-            strict=is_strict(case.manifest, configuration),
+            strict=strictness(case.manifest, configuration),
             meter=SharedMeter() if cluster is None and case.trace is None else None,
         )
         for case in cases

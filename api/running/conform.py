@@ -23,6 +23,7 @@ from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.support.suggestions import unknown
@@ -35,7 +36,7 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.projects import code_time_of, is_strict
+from ..catalog.projects import code_time_of, strictness
 from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
@@ -93,7 +94,7 @@ class ConformRequest:
     cores: int | None = None
     runs: int | None = None
     """The number of runs of free nodes."""
-    strict: bool | None = None
+    strict: Strictness | None = None
     """None stands for the setting of the model's project."""
     code_time: float | None = None
     """The project's time for a campaign, which applies without a `time_limit`. 0 is no limit."""
@@ -310,7 +311,7 @@ def run(
     """Run a campaign. Return the report, and the reason if traces were not saved."""
     clock = Deadline()
     if asked.strict is None:
-        asked = replace(asked, strict=is_strict(model))
+        asked = replace(asked, strict=strictness(model))
     with asked.meter or progress_meter(quiet=quiet) as progress:
         chosen, found = past_finally(
             model, settings, lambda variant: _campaign(variant, settings, asked, progress)
@@ -433,7 +434,7 @@ def _campaign(
         seed=asked.seed,
         stages=asked.selected,
         are_stages_named=bool(asked.stages),
-        strict=bool(asked.strict),
+        strict=asked.strict or False,
         fail_fast=asked.fail_fast,
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())

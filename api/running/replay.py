@@ -20,6 +20,7 @@ from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
+from quorate.support.omissions.strictness import Strictness
 from quorate.support.results import Status
 from quorate.traces import itf
 from quorate.traces.claims.lifted import LiftedTrace
@@ -32,7 +33,7 @@ from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import model_reference
-from ..catalog.projects import is_strict
+from ..catalog.projects import strictness
 from ..catalog.registry import find
 from ..observer import (
     running_user_code,
@@ -52,7 +53,7 @@ class LoadedTrace:
     model: Model
     instance: Instance
     trace: Trace
-    strict: bool | None = None
+    strict: Strictness | None = None
     """The rules by which code is judged; None for those of the model's project."""
     searched: dict[str, tuple[TraceLifter, LiftedTrace | str]] = field(
         default_factory=dict, init=False, repr=False, compare=False
@@ -68,7 +69,7 @@ class LoadedTrace:
     @cached_property
     def is_strict(self) -> bool:
         """True if a wrong result of a step is a failure with every `Control`."""
-        return is_strict(self.model) if self.strict is None else self.strict
+        return bool(strictness(self.model) if self.strict is None else self.strict)
 
     def design(self, flaws: frozenset[str]) -> Instance:
         """The trace's instance with these flaws."""

@@ -17,6 +17,7 @@ from quorate.api.catalog.schema import schema_text
 from quorate.support import toml
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
+from quorate.support.omissions.strictness import NEWEST_STRICT
 
 from . import requirement
 from .languages import language_named
@@ -37,7 +38,7 @@ _FILLED_IN = {
 }
 """The same for the files that the projects of nodes share."""
 IGNORING_NOTE = "counterexamples go to quorate-traces/, which .gitignore can leave out"
-_STRICT = "strict = true  # A doubt stops `quorate ci`, unless the manifest accepts it."
+_STRICT = f"{NEWEST_STRICT}  # A doubt stops `quorate ci`, unless the manifest accepts it."
 _WORKFLOW = ".github/workflows/quorate.yml"
 _REQUIREMENTS = "specs/requirements.txt"
 
@@ -150,9 +151,9 @@ def configure(plan: ProjectScaffold, place: str, above: Path | None = None) -> N
         if not {Path(place), *Path(place).parents} & set(map(Path, own.manifests)):
             plan.notes.append(f"first add {quoted} to `manifests` in {name}")
         if own.strict is None:
-            plan.notes.append(f"with `strict = true` in {name}, no doubt passes unnoticed")
+            plan.notes.append(f"with `{NEWEST_STRICT}` in {name}, no doubt passes unnoticed")
     elif not _takes_configuration(file, text):
-        settings = f"tool.quorate.manifests = [{quoted}] and tool.quorate.strict = true"
+        settings = f"tool.quorate.manifests = [{quoted}] and tool.quorate.{NEWEST_STRICT}"
         plan.notes.append(f"first set {settings} in {name}")
     elif above:
         plan.to_paste[name] = text

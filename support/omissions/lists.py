@@ -145,6 +145,7 @@ def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, obj
                 "text": str(one),
                 "remedy": one.remedy,
                 **({"accepted": one.accepted} if one.accepted else {}),
+                **({"since": one.since} if one.since and one.is_doubt else {}),
             }
         )
     return keys

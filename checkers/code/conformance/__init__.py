@@ -22,6 +22,7 @@ from collections.abc import Callable, Iterable
 from quorate.harness.adapter import Adapter
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
+from quorate.support.omissions.strictness import Strictness, validate_strictness
 
 from ..stages import CampaignStage, stages_named
 from .inputs import ConformanceOptions
@@ -54,7 +55,7 @@ def conform(
     schedules: int | None = None,
     seed: int = 0,
     stages: Iterable[str] | None = None,
-    strict: bool = False,
+    strict: Strictness = False,
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
@@ -82,6 +83,7 @@ def conform(
     for name, limit in (("max_states", max_states), ("time_limit", time_limit)):
         if limit is not None and limit <= 0:
             raise UsageError(f"{name} is {limit}; it has to be above 0")
+    validate_strictness(strict)
     if flaws is None:
         flaws = instance.flaws
     options = ConformanceOptions(

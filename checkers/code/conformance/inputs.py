@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
+from quorate.support.omissions.strictness import Strictness
 
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ..stages import CampaignStage
@@ -32,7 +33,7 @@ class ConformanceOptions:
     seed: int = 0
     stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
     are_stages_named: bool = False
-    strict: bool = False
+    strict: Strictness = False
     """True if a missing guard or a wrong result is a failure, and not only a doubt."""
     fail_fast: bool = False
     """True if a stage ends at its first failure, and looks for no other or shorter one."""

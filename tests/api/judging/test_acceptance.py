@@ -106,6 +106,16 @@ def with_doubt(monkeypatch):
     return add
 
 
+def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, project, with_doubt):
+    with_doubt(replace(OmissionKind.HIDDEN_STATE.of("valve"), since="0.4"))
+    for strict, status in [(True, 0), ("0.4", 3)]:
+        project(LARGE, CODE, hidden("is_open", "is_used"), strict=strict)
+        ran = quorate("ci", "--json", "-")
+        assert ran.status == status
+        doubts = json.loads(ran.out)["doubts"]
+        assert [doubt["subject"] for doubt in doubts if doubt.get("since") == "0.4"] == ["valve"]
+
+
 def test_a_doubt_stops_only_a_strict_project(quorate, project):
     project(LARGE, CODE, strict=False)
     lenient = quorate("ci")

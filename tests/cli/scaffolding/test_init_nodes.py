@@ -77,8 +77,8 @@ def test_the_project_passes(quorate, raft):
 def test_the_full_project_passes_with_each_kind_of_change(quorate, raft):
     for manifest in Path("specs").glob("*manifest.toml"):
         replace(manifest, "runs = 100", by_depth("runs = 4", "runs = 100"))
-    strict = by_depth("strict = false", "strict = true")  # A few runs miss some witnesses.
-    replace(Path("pyproject.toml"), "strict = true", f"code_time = 86400\n{strict}")
+    strict = by_depth("strict = false", 'strict = "0.4"')  # A few runs miss some witnesses.
+    replace(Path("pyproject.toml"), 'strict = "0.4"', f"code_time = 86400\n{strict}")
     ran = quorate("ci")
     assert ran.status == 0, ran.out + ran.err
     assert all(name in ran.out for name in ("server", "single", "joint"))

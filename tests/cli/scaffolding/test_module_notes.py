@@ -27,7 +27,7 @@ def initialised(quorate, settings="", action="Step"):
 
 def test_a_project_without_settings_gets_a_strict_table_to_paste(quorate):
     out = initialised(quorate)
-    assert '[tool.quorate]\nmanifests = ["specs/Ping.manifest.toml"]\nstrict = true' in out
+    assert '[tool.quorate]\nmanifests = ["specs/Ping.manifest.toml"]\nstrict = "0.4"' in out
     assert "quorate-traces/" in out
 
 
@@ -35,14 +35,14 @@ def test_a_project_without_settings_gets_a_strict_table_to_paste(quorate):
     ("settings", "notes"),
     [
         (f"{LISTED}strict = true", []),
-        (LISTED, ["strict = true"]),
+        (LISTED, ['strict = "0.4"']),
         ('[tool.quorate]\nmanifests = ["other"]\nstrict = false', ["first add"]),
-        ("tool = {}", ["first set", "strict = true"]),
+        ("tool = {}", ["first set", 'strict = "0.4"']),
     ],
 )
 def test_only_the_missing_settings_are_asked_for(quorate, settings, notes):
     out = " ".join(initialised(quorate, settings).split())
-    assert [note for note in ("first add", "first set", "strict = true") if note in out] == notes
+    assert [note for note in ("first add", "first set", 'strict = "0.4"') if note in out] == notes
     assert ("pyproject.toml" in out) == bool(notes)
 
 
