@@ -45,7 +45,7 @@ from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
 from .lockstep.torn_steps import only_discards
-from .replay import PARTED, ReplayResult, follow, omitting
+from .replay import PARTED, ReplayResult, follow_in, omitting
 from .whole_trace import WholeTraceResult, WholeTraceTest, only
 
 STUCK = ("always_possible", "deadlock", *OF_RUNS)
@@ -247,8 +247,7 @@ class FlawTester:
 
     def follow(self, run: Trace, design: Instance) -> ReplayResult:
         """Take the steps of a design's run in a new session, whatever the run claims."""
-        steps = partial(follow, _without_claim(run), self.adapter, flaws=self.switches)
-        return with_capacity(design, lambda: steps(ir=design.ir, semantics=design.reference()))
+        return follow_in(design, _without_claim(run), self.adapter, flaws=self.switches)
 
 
 def _is_assumed(adapter: AnyAdapter, correct: Instance, state: State, label: Label) -> bool:

@@ -7,7 +7,7 @@ spec's. The ways a replay can end are kept apart (`Outcome`); each names the ste
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import closing, suppress
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
@@ -17,6 +17,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.outline import semantics_of
 from quorate.language.reference import ReferenceSemantics
+from quorate.language.retries import with_capacity
 from quorate.language.semantics import Semantics, WideSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
@@ -35,7 +36,6 @@ from quorate.traces.trace import OF_RUNS, TEMPORAL, Outcome, Trace, TraceError
 from . import outside
 from .adapter import AnyAdapter, Control
 from .assumptions import Assumptions
-from .coroutines import strict_awaiting
 from .designs import compare
 from .false_guards import GuardTrials
 from .flaw_findings import FlawFinding
@@ -51,7 +51,7 @@ from .lockstep.session_run import (
     SessionRun,
     is_passive,
 )
-from .lockstep.setup import threaded_run
+from .lockstep.setup import SessionSetup
 from .lockstep.torn_steps import states_after_crash, steps_from
 
 SPEC = "spec"
@@ -296,7 +296,8 @@ def follow(
 ) -> ReplayResult:
     """Replay on an implementation only: for a trace that is known to be one of the spec.
 
-    With `semantics`, a forbidden step may trigger another step that the spec allows.
+    With `semantics`, a forbidden step may trigger another step that the spec allows. Results are
+    only compared with them, and a program needs them to get its values in the usual spelling.
     """
     chosen = trace.meta.flaws if flaws is None else flaws
     return _CodeReplay(
@@ -304,11 +305,32 @@ def follow(
     ).replay(chosen, 0)
 
 
+def follow_in(
+    instance: Instance,
+    trace: Trace,
+    adapter: AnyAdapter,
+    *,
+    flaws: tuple[str, ...] | None = None,
+    step_limit: float = 10.0,
+) -> ReplayResult:
+    """Follow a run of an instance, in a session like those of its campaign."""
+    steps = partial(follow, trace, adapter, flaws=flaws, step_limit=step_limit)
+    return with_capacity(instance, lambda: steps(ir=instance.ir, semantics=instance.reference()))
+
+
 def meets_leftover(
-    trace: Trace, adapter: AnyAdapter, *, ir: SpecIR, flaws: tuple[str, ...], step_limit: float
+    trace: Trace,
+    adapter: AnyAdapter,
+    *,
+    ir: SpecIR,
+    flaws: tuple[str, ...],
+    step_limit: float,
+    semantics: Semantics | None = None,
 ) -> bool:
     """True if the code fails on a trace only because all sessions draw the same random names."""
-    code = _CodeReplay(trace=trace, ir=ir, adapter=adapter, judge=None, limit=step_limit)
+    code = _CodeReplay(
+        trace=trace, ir=ir, adapter=adapter, judge=None, limit=step_limit, semantics=semantics
+    )
     return adapter.control is Control.SCHEDULED and code.meets_leftover(flaws)
 
 
@@ -439,10 +461,10 @@ class _CodeReplay:
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        run = threaded_run(self.adapter, self.trace, self.ir, self.limit, self.semantics)
-        run.seed = self.seed
+        setup = SessionSetup.of_trace(self.trace, self.ir, self.semantics, self.adapter, self.limit)
         seen: list[Named] = []
-        with strict_awaiting(self.adapter):
+        with setup.threaded() as run:
+            run.seed = self.seed
             try:
                 result = self._finished(run, self._steps(run, flaws, seen), wait)
                 result = changed(result, compared=run.compared, seen=tuple(seen))
@@ -450,8 +472,7 @@ class _CodeReplay:
                     with suppress(ReplayStopped):
                         result = changed(result, stopped_in=deepcopy(dict(run.project())))
             finally:
-                with closing(run.calls):
-                    problem = run.close()
+                problem = run.close()
         result = changed(result, has_drawn=run.has_drawn)
         if not problem:
             return result

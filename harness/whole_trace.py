@@ -8,9 +8,8 @@ this run goes on after a difference, so that an unrelated one hides nothing.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
 from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any
 
@@ -29,16 +28,14 @@ from quorate.traces.trace import Outcome, Trace
 
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
-from .coroutines import strict_awaiting
 from .designs import is_cut, state_like
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
 from .lockstep.derived import ShownStep
-from .lockstep.external import semantics_for
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.result_record import wrong_result_doubt
 from .lockstep.results import SpecResults, result_differences
 from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun
-from .lockstep.setup import threaded_run
+from .lockstep.setup import SessionSetup
 from .lockstep.torn_steps import only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
@@ -85,11 +82,14 @@ class WholeTraceTest:
         return with_capacity(self.correct, self._in_new_session)
 
     def _in_new_session(self) -> WholeTraceResult:
-        semantics = semantics_for(self.adapter, self.correct.reference())
-        session = threaded_run(self.adapter, self.trace, self.correct.ir, _STEP_LIMIT, semantics)
-        with strict_awaiting(self.adapter), closing(session.calls):
+        correct = self.correct
+        setup = SessionSetup.of_trace(
+            self.trace, correct.ir, correct.reference(), self.adapter, _STEP_LIMIT
+        )
+        # The walk judges the results itself, since it goes on after a wrong one.
+        with replace(setup, results=None).threaded() as session:
             try:
-                return _Walk(self, session).walked()
+                return _Walk(self, session, setup.results).walked()
             finally:
                 session.close()
 
@@ -104,12 +104,14 @@ class _End(Exception):
 class _Walk:
     """One session on its way. `_state` is the correct design's, and `_wrong` the code's errors."""
 
-    def __init__(self, test: WholeTraceTest, session: SessionRun) -> None:
+    def __init__(
+        self, test: WholeTraceTest, session: SessionRun, results: SpecResults | None
+    ) -> None:
         self._test = test
         self._trace = test.trace
         self._session = session
         self._semantics = test.correct.evaluator()
-        self._results = SpecResults.of(test.correct.reference(), test.adapter)
+        self._results = results
         self._claimed = variables_read(test.trace.meta.property, test.correct.ir)
         self._found = WholeTraceResult()
         self._step = 0

@@ -11,7 +11,7 @@ from quorate.checkers.code.places.locating import DivergenceLocator, entered, pa
 from quorate.checkers.code.places.ownership import ImplementationCode
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.line_tracing import LineTrace
-from quorate.harness.replay import follow
+from quorate.harness.replay import follow_in
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
@@ -114,7 +114,7 @@ def _claims(
     """Judge the claims in the state in which the code has left a trace."""
     instance = locator.instance
     if seen.has_failed:  # After a refusal, the code still has a state.
-        result = follow(trace, locator.adapter, ir=instance.ir, flaws=locator.flaws)
+        result = follow_in(instance, trace, locator.adapter, flaws=locator.flaws)
         return claims_after(model, instance, trace, result)
     if seen.agrees:
         return ClaimsInCode()

@@ -18,7 +18,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from quorate.language.ir.nodes import SpecIR
+from quorate.language.instance import Instance
 from quorate.language.values.labels import Label
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
@@ -26,12 +26,12 @@ from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Outcome, Trace
 
 from ..adapter import AnyAdapter
-from ..coroutines import strict_awaiting
 from ..event_loop.scheduler import here
 from ..event_loop.servers.connections import ServerConnections
 from ..event_loop.servers.recording import StatementRecorder
+from .external import ExternalAdapter
 from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive
-from .setup import threaded_run
+from .setup import SessionSetup
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll
@@ -126,7 +126,7 @@ class LineTrace:
 def trace_code_lines(
     trace: Trace,
     adapter: AnyAdapter,
-    ir: SpecIR,
+    instance: Instance,
     flaws: tuple[str, ...],
     is_wanted: Callable[[CodeType], bool],
     is_watched: Callable[[Label], bool] = lambda _: False,
@@ -139,14 +139,15 @@ def trace_code_lines(
     found = LineTrace()
     outer = threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
-    run = threaded_run(tracer, trace, ir, _STEP_LIMIT)
-    with strict_awaiting(adapter):
+    traced = adapter if isinstance(adapter, ExternalAdapter) else tracer  # It has no lines here.
+    setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), traced, _STEP_LIMIT)
+    with setup.threaded() as run:
         try:
             found.before = found.expected = trace.named(0)
             tracer.record(found.start)
             with suppress(ReplayStopped):
                 run.start(trace.meta.parameters, flaws, found.expected)
-            _follow(trace, run, tracer, found, is_watched, passive=is_passive(ir))
+            _follow(trace, run, tracer, found, is_watched, passive=is_passive(instance.ir))
         except ReplayStopped as stopped:
             found.has_failed = stopped.outcome is not Outcome.UNEXPECTED_EFFECT
         finally:
@@ -155,7 +156,6 @@ def trace_code_lines(
             found.is_blocked = run.calls.stuck and tracer.is_reading
             found.statements = tracer.statements.rows() if tracer.statements else ()
             run.close()
-            run.calls.close()
     return found
 
 

@@ -101,7 +101,8 @@ class SessionSetup:
 
         The caller closes the session, since a problem in that may be part of its result.
         """
-        with strict_awaiting(self.adapter), closing(ThreadExecutor(self.call_limit)) as calls:
+        calls = ThreadExecutor(self.call_limit)
+        with strict_awaiting(self.adapter), closing(calls):
             yield self.session(calls)
 
 

@@ -78,7 +78,7 @@ class DivergenceLocator:
 
     def traced(self, trace: Trace, is_watched: _Filter = lambda _: False) -> LineTrace:
         """Follow a trace. The adapter's lines count only if the code has none."""
-        about = trace, self.adapter, self.instance.ir, self.flaws
+        about = trace, self.adapter, self.instance, self.flaws
         found = trace_code_lines(*about, self._is_wanted, is_watched)
         if not (self._has_traced or found.start or any(found.visits)):
             self._is_wanted = cache(self.code.is_in_session)
