@@ -48,6 +48,7 @@ from ..adapter import (
 )
 from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
+from ..evidence.summary import StepEvidence
 from ..servers import leases
 from ..servers.contract import Unschedulable
 from ..user_errors import UnhandledTaskError, error_line, raised_by_code
@@ -282,6 +283,7 @@ class SessionRun:
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
+        self.evidence = StepEvidence()  # of the last step
         self.seed = 0  # of a scheduled session
         self._session: Session | None = None
         self._databases = ExitStack()

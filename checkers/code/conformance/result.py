@@ -9,6 +9,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from quorate.harness.adapter import Control
+from quorate.harness.evidence.summary import Evidence
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from quorate.harness.replay import IMPLEMENTATION, SPEC
@@ -264,6 +265,7 @@ class Conformance:
     22. `guards` has the guards that claims need, and those that are assumed. `guard_steps` counts
        the steps in which they were tested.
     23. `unseen` pairs each hidden variable with the actions that change it or could lose it.
+    24. `evidence` has the lines of the code that ran, and the tests of each action.
     """
 
     cover: CoverageGoal
@@ -310,6 +312,7 @@ class Conformance:
     guards: tuple[TestedGuard, ...] = ()
     guard_steps: int = 0
     unseen: tuple[tuple[str, str], ...] = ()
+    evidence: Evidence = field(default_factory=Evidence, compare=False)
 
     @property
     def tried(self) -> str:
