@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from quorate.support.omissions import Omission, OmissionKind, gravest_first, merged
-from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt, without_lines
 from quorate.support.plurals import counted
 
 from .judged import JobResult
@@ -99,7 +99,8 @@ def missing_acceptances(judged: Iterable[JobResult]) -> list[AcceptedDoubt]:
         for doubt in job.stopping_doubts:
             subjects.setdefault(doubt.kind.name.lower(), []).extend(filter(None, doubt.subjects))
         for kind, names in subjects.items():
-            entry = AcceptedDoubt(kind, "", tuple(dict.fromkeys(names)), job.implementation)
+            lasting = dict.fromkeys(map(without_lines, names))
+            entry = AcceptedDoubt(kind, "", tuple(lasting), job.implementation)
             instances.setdefault(entry, []).append(job.instance)
     return [
         entry if entry.implementation else replace(entry, instances=tuple(filter(None, names)))

@@ -8,7 +8,12 @@ from dataclasses import replace
 from quorate.checkers.code.stages import CampaignStage, stages_named
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt
+from quorate.support.omissions.acceptances import (
+    TIME_KINDS,
+    AcceptedDoubt,
+    moved_subjects,
+    spellings,
+)
 from quorate.support.omissions.strictness import Strictness
 
 from ..catalog.built_in import is_built_in
@@ -28,11 +33,16 @@ def with_acceptances(
     found = list(judged)
     known = {omission.subject for job in judged for omission in job.omissions}
     of_caller = tuple(doubt for doubt in current_observer().doubts if doubt.subject not in known)
-    for manifest in manifests:
-        own = [at for at, job in enumerate(found) if job.model == manifest.name]
-        if not own or is_implied(manifest):
+    for written in manifests:
+        own = [at for at, job in enumerate(found) if job.model == written.name]
+        if not own or is_implied(written):
             continue
-        stops = doubts_stop(manifest, configuration)
+        stops = doubts_stop(written, configuration)
+        first = own[0]
+        if stops and of_caller:
+            found[first] = replace(found[first], further_doubts=of_caller)
+            of_caller = ()
+        manifest = _with_present_lines(written, [found[at] for at in own])
         for at in own:
             job = found[at]
             # `ci` runs no proof, and a report has the verdict of `ci`.
@@ -40,10 +50,6 @@ def with_acceptances(
             found[at] = replace(
                 job, accepted=_accepted(manifest, job), is_strict=is_strict, rules=stops
             )
-        first = own[0]
-        if stops and of_caller:
-            found[first] = replace(found[first], further_doubts=of_caller)
-            of_caller = ()
         jobs = [found[at] for at in own]
         if manifest.accepted_doubts and _is_complete(manifest, jobs, configuration):
             found[first] = replace(found[first], unneeded=tuple(_unneeded(manifest, jobs)))
@@ -55,6 +61,25 @@ def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> Strictnes
     if is_built_in(manifest.path):
         return configuration.strict or False
     return strictness(manifest, configuration)
+
+
+def _with_present_lines(manifest: Manifest, jobs: Sequence[JobResult]) -> Manifest:
+    """The manifest with acceptances whose line numbers have followed the edits of the files."""
+    entries = []
+    for entry in manifest.accepted_doubts:
+        accepted: set[str] = set()
+        present: set[str] = set()
+        for job in (job for job in jobs if entry.is_for(job.implementation, job.instance)):
+            for other in _accepted(manifest, job):
+                if other.kind == entry.kind:
+                    accepted.update(other.subjects)
+            for omission in job.reported_omissions:
+                if omission.kind.name.lower() == entry.kind:
+                    present.update((omission.subject, *omission.subjects))
+        moved = moved_subjects(accepted, present)
+        subjects = tuple(moved.get(subject, subject) for subject in entry.subjects)
+        entries.append(replace(entry, subjects=subjects))
+    return replace(manifest, accepted_doubts=tuple(entries))
 
 
 def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:
@@ -100,7 +125,7 @@ def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[Accepte
             for omission in job.reported_omissions
             if omission.kind.name.lower() == entry.kind and is_needed(omission)
         ]
-        met = {subject for doubt in doubts for subject in (doubt.subject, *doubt.subjects)}
+        met = {subject for doubt in doubts for subject in spellings(doubt.subject, *doubt.subjects)}
         if unmet := tuple(subject for subject in entry.subjects if subject not in met):
             yield replace(entry, subjects=unmet)
         elif not doubts:

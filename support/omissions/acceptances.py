@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -32,6 +33,8 @@ ACCEPTABLE_KINDS = tuple(
     kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind not in BUG_KINDS
 )
 _WIDTH = 90
+_FILE_AND_LINE = re.compile(r"(\.(?:py[iwx]?|tla|cfg|toml|sql|jsonl?)|>)(?::\d+)+")
+_LINE = re.compile(r"\bline \d+")
 
 
 @dataclass(frozen=True)
@@ -75,7 +78,9 @@ class AcceptedDoubt:
         """True if it names the omission's kind and one of its subjects."""
         if omission.kind.name.lower() != self.kind:
             return False
-        return not self.subjects or subject in self.subjects or omission.subject in self.subjects
+        return not self.subjects or not spellings(subject, omission.subject).isdisjoint(
+            self.subjects
+        )
 
     def as_toml(self) -> str:
         """The entry as a manifest has it."""
@@ -90,6 +95,35 @@ def _assignment(key: str, value: str | tuple[str, ...]) -> str:
         return line
     items = "".join(f"{json.dumps(item, ensure_ascii=False)},\n" for item in value)
     return f"{key} = [\n{textwrap.indent(items, '    ')}]"
+
+
+def without_lines(subject: str) -> str:
+    """A subject in words that stay the same when an edit moves its lines."""
+    return _LINE.sub("a line", _FILE_AND_LINE.sub(r"\1", subject))
+
+
+def spellings(*subjects: str) -> set[str]:
+    """The texts by which an acceptance can name some subjects."""
+    return {*subjects, *map(without_lines, subjects)}
+
+
+def moved_subjects(accepted: set[str], present: set[str]) -> dict[str, str]:
+    """Map the accepted subjects whose lines have moved to the present ones, in the lines' order.
+
+    If more places have appeared than have gone, any of them may be new, so none is mapped.
+    """
+
+    def places(subjects: set[str], words: str) -> list[str]:
+        alike = (subject for subject in subjects - {words} if without_lines(subject) == words)
+        return sorted(alike, key=lambda subject: (len(subject), subject))
+
+    moved: dict[str, str] = {}
+    for words in map(without_lines, accepted):
+        gone = places(accepted - present, words)
+        appeared = places(present - accepted, words)
+        if len(appeared) <= len(gone):
+            moved.update(zip(gone, appeared, strict=False))
+    return moved
 
 
 def with_reasons(

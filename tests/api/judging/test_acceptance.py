@@ -110,10 +110,36 @@ def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, projec
     with_doubt(replace(OmissionKind.HIDDEN_STATE.of("valve"), since="0.4"))
     for strict, status in [(True, 0), ("0.4", 3)]:
         project(LARGE, CODE, hidden("is_open", "is_used"), strict=strict)
-        ran = quorate("ci", "--json", "-")
+        ran = quorate("ci", "--no-cache", "--json", "-")
         assert ran.status == status
         doubts = json.loads(ran.out)["doubts"]
         assert [doubt["subject"] for doubt in doubts if doubt.get("since") == "0.4"] == ["valve"]
+
+
+@pytest.mark.parametrize(
+    ("accepted", "present", "still_open"),
+    [
+        (["a.py"], ["a.py:3", "a.py:9", "b.py:3"], ["b.py:3"]),
+        (["a.py:2", "a.py:3"], ["a.py:3", "a.py:4"], []),
+        (["the guard in line 2"], ["the guard in line 3"], []),
+        (["a.py:2"], ["a.py:2", "a.py:9"], ["a.py:9"]),
+        (["a.py:2"], ["a.py:3", "a.py:9"], ["a.py:3", "a.py:9"]),
+        (["db.local:5432"], ["db.local:6379"], ["db.local:6379"]),
+    ],
+)
+def test_an_acceptance_follows_its_line(project, with_doubt, accepted, present, still_open):
+    with_doubt(OmissionKind.HIDDEN_STATE.listing(present))
+    project(LARGE, CODE, hidden("is_open", "is_used"), *map(hidden, accepted))
+    jobs = api.ci(cache=False).evidence
+    doubts = [doubt for job in jobs for doubt in job.stopping_doubts]
+    assert [subject for doubt in doubts for subject in doubt.subjects] == still_open
+    assert still_open or not any(job.unneeded for job in jobs)
+
+
+def test_the_entry_to_paste_has_no_line_numbers(quorate, project, with_doubt):
+    with_doubt(OmissionKind.PENDING_WORK.listing(["task tidy (a.py:3)", "task tidy (a.py:9)"]))
+    project(LARGE, CODE)
+    assert 'subjects = ["task tidy (a.py)"]' in quorate("ci", "--no-cache").out
 
 
 def test_a_doubt_stops_only_a_strict_project(quorate, project):
