@@ -8,8 +8,6 @@ from functools import cached_property, lru_cache, partial
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED
-from quorate.harness.lockstep.setup import with_strings
-from quorate.harness.lockstep.torn_steps import ends_after_crash, steps_from
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.retries import AutoCapacityEvaluator
@@ -27,7 +25,6 @@ from .roles.network import Network, lossy_variables
 from .roles.sample import sampled_steps
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
-_EVALUATED = 1024  # states whose steps are kept, for crashes in the walks that pass near them
 
 
 class SpecGraph:
@@ -51,10 +48,9 @@ class SpecGraph:
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
-        self.texts = with_strings(graph.instance.ir)
+        self.values = lru_cache(_KEPT)(graph.state)
         self.state = lru_cache(_KEPT)(self._state)
         self.labels = lru_cache(_KEPT)(graph.labels)
-        self._evaluated = lru_cache(_EVALUATED)(lambda state: self._own(partial(steps_from, state)))
         every: dict[Label, None] = {}
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
@@ -114,7 +110,7 @@ class SpecGraph:
         return AutoCapacityEvaluator(self.graph.instance, self.graph.instance)
 
     def _state(self, number: int) -> Named:
-        return dict(zip(self.names, self.graph.state(number), strict=True))
+        return dict(zip(self.names, self.values(number), strict=True))
 
     def _steps(self, state: int) -> Iterator[tuple[Label, int]]:
         return zip(self.labels(state), self.graph.targets(state), strict=True)
@@ -125,15 +121,6 @@ class SpecGraph:
             yield from (
                 self.state(to) for other, to in self._steps(state) if other.kind is label.kind
             )
-
-    def crashed(self, state: int, struck: Label | None = None) -> Iterator[Named]:
-        """The states that a crash at a step out of this state leads to in the spec.
-
-        The graph may end here, at a limit or a constraint, so the evaluator is asked.
-        """
-        start = self.graph.state(state)
-        for end in ends_after_crash(start, lambda state, _: self._evaluated(state), struck):
-            yield dict(zip(self.names, end, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.

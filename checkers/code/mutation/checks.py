@@ -6,24 +6,25 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Protocol
 
 import numpy as np
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
-from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
+from quorate.harness.lockstep.session_run import ReplayStopped
 from quorate.harness.replay import follow
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import SourceSpan
-from quorate.traces.trace import Outcome, Setting, Trace, stored
+from quorate.traces.trace import Outcome, Trace
 
 from ...specs.explorer.queries.graph import graph_of
 from ..conformance.graph import SpecGraph
 from ..conformance.moves import CoverageGraph, edge_coverage
 from ..conformance.planning import ShortestPathTree, plan_walks
-from ..conformance.runner.timeouts import StopReason, run_with_timeouts
+from ..conformance.runner.lockstep import Runner
+from ..conformance.runner.timeouts import StopReason
 from ..conformance.transitions.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 
 STATES = 10_000
@@ -82,7 +83,8 @@ class MutantConformanceCheck:
     @cached_property
     def _walks(self) -> tuple[PlannedWalk, ...]:
         moves = self._spec.moves
-        walks = [PlannedWalk(int(moves.source[run[0]]), tuple(run)) for run in _spread(moves)]
+        runs = _spread(moves)
+        walks = [PlannedWalk(int(moves.source[run[0]]), tuple(run), waits=False) for run in runs]
         asking = tuple(_asking(self._spec, walks))
         with strict_awaiting():
             if not walks or self._copied(walks[0].start) or self._returns(asking):
@@ -92,32 +94,24 @@ class MutantConformanceCheck:
     def _returns(self, walks: Sequence[PlannedWalk]) -> bool:
         """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
         drive = self._drive()
-        ended = run_with_timeouts(drive, walks, call_limit=STEP)
+        ended = drive.runner.watch(partial(drive, walks))
         if ended is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
         return ended is StopReason.DONE
 
     def _drive(self) -> CodeWalkDriver:
         done = WalkResults.empty(self._spec.moves.number)
-        flaws = self.instance.flaws
-        return CodeWalkDriver(self._spec, self.adapter(), self._parameters, flaws, STEP, done)
+        runner = Runner(self.instance, self.adapter(), self.instance.flaws, STEP)
+        return CodeWalkDriver(self._spec, runner, done)
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied."""
-        calls = InlineExecutor()
-        run = SessionRun(self.adapter(), self._spec.names, calls, STEP, texts=self._spec.texts)
+        runner = self._drive().runner
         try:
-            run.start(self._parameters, self.instance.flaws, self._spec.at(start))
-            return run.forks
+            with closing(runner.calls), closing(runner.start(self._spec.at(start))) as session:
+                return session.forks
         except ReplayStopped as stopped:
             raise ValueError(f"it does not begin {self.name}: {stopped.reason}") from None
-        finally:
-            run.close()
-            calls.close()
-
-    @property
-    def _parameters(self) -> dict[str, Setting]:
-        return stored(self.instance.parameters)
 
     @cached_property
     def _known(self) -> frozenset[_FailureKey]:
@@ -152,7 +146,7 @@ class MutantConformanceCheck:
                 if known is not None and any(self._key(one) not in known for one in done.failures):
                     return
 
-        with strict_awaiting(drive.adapter), closing(drive.calls):
+        with strict_awaiting(drive.runner.setup.adapter), closing(drive.runner.calls):
             drive(walks())
         return done.failures
 

@@ -14,13 +14,13 @@ import pytest
 from quorate.checkers.code.conformance import larger
 from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.overlaps.search import OverlapTester
+from quorate.checkers.code.conformance.runner.lockstep import Runner
 from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
-from quorate.checkers.code.conformance.transitions import search as engine
 from quorate.checkers.code.conformance.turns import Turns
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
-from quorate.support.limits import Deadline
+from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -292,13 +292,17 @@ def test_the_stages_share_the_time(
 ):
     """The 41 walks of `large` take a second each, or ten; the larger instances take five."""
 
-    def driven(drive, walks, *, deadline, **_):
-        for walk in walks:
-            if deadline.is_over:
-                return StopReason.LATE
-            drive([walk])
-            manual_clock.advance((10 if seconds == 100 else 1) * (drive.spec.graph.states > 50))
-        return StopReason.DONE
+    def watch(runner, work, deadline=NO_DEADLINE, tell=None):
+        runner.deadline = deadline
+        work()
+        return StopReason.LATE if runner.given_up else StopReason.DONE
+
+    def take(runner, *run, real=Runner.take, **options):
+        stops = real(runner, *run, **options)
+        is_large = runner.parameters["max_items"] == 40
+        manual_clock.advance((10 if seconds == 100 else 1) * is_large)
+        runner.given_up = runner.deadline.is_over
+        return stops
 
     def run_larger(*_, deadline, **__):
         assert deadline.remaining > 5
@@ -306,7 +310,8 @@ def test_the_stages_share_the_time(
         return larger.LargerRuns(runs=3)
 
     monkeypatch.setenv("QUORATE_COUNTS", "")
-    monkeypatch.setattr(engine, "run_with_timeouts", driven)
+    monkeypatch.setattr(Runner, "watch", watch)
+    monkeypatch.setattr(Runner, "take", take)
     monkeypatch.setattr(larger, "run_larger", run_larger)
     put(*names)
     found = conform(quorate, "--time-limit", seconds)

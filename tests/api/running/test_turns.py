@@ -17,9 +17,9 @@ from quorate.checkers.code.conformance import larger, turns
 from quorate.checkers.code.conformance.guards import tester as guards
 from quorate.checkers.code.conformance.guards.record import GuardCoverage
 from quorate.checkers.code.conformance.overlaps import search as running
+from quorate.checkers.code.conformance.runner.lockstep import Runner
 from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
-from quorate.checkers.code.conformance.transitions import search as engine
 from quorate.checkers.code.stages import progress_line
 from quorate.support.limits import Deadline
 from quorate.tests.api.running.test_campaign import (
@@ -206,7 +206,7 @@ def then_late(monkeypatch, manual_clock):
 @pytest.mark.parametrize("stage", ["transitions", "overlaps"])
 def test_transitions_are_not_late_if_none_is_left(quorate, till, then_late, stage):
     till(RIGHT)
-    then_late(engine, "run_with_timeouts", lambda _: StopReason.LATE)
+    then_late(Runner, "watch", lambda _: StopReason.LATE)
     found = conform(quorate, *AMPLE, "--stages", stage)
     assert (found["verdict"], late(found)) == ("conforms", ([], []))
 

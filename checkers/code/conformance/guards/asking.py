@@ -56,6 +56,7 @@ class GuardDriver:
         self.calls = InlineExecutor()
         self.given_up = False
         self.done = done
+        self.steps = 0
         self.path: list[Edge] = []
         self.asked: Edge | None = None
         self.visible: set[str] = set()
@@ -167,6 +168,7 @@ class GuardDriver:
     def _observed(self, edge: Edge) -> tuple[Observation, bool]:
         self._tick()
         self.done.steps += 1
+        self.steps += 1
         self.asked = edge
         try:
             observed = self._reaction(edge)

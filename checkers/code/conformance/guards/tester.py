@@ -13,6 +13,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from itertools import chain, zip_longest
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
@@ -127,7 +128,7 @@ class _GuardTester:
             )
             ended = run_with_timeouts(
                 driver,
-                self._phases(),
+                partial(driver, self._phases()),
                 call_limit=call_limit(patience, self._adapter, self._instance.processes),
                 idle_limit=patience,
                 deadline=deadline,

@@ -1,4 +1,4 @@
-"""Drives code along runs of a spec, comparing states after every step."""
+"""Proposes runs of a spec to the runner, until one fails."""
 
 from __future__ import annotations
 
@@ -6,34 +6,26 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
-from operator import methodcaller
-from typing import NamedTuple, Protocol
+from typing import NamedTuple, Protocol, TypeVar
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.results import SpecResults
 from quorate.harness.lockstep.session_run import (
-    InlineExecutor,
     ReplayStopped,
-    SessionRun,
-    is_passive,
 )
-from quorate.harness.lockstep.setup import call_limit, with_strings
-from quorate.harness.lockstep.torn_steps import ends_after_crash
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Kind
-from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Transition, Trap
+from quorate.language.values.labels import Label
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.plurals import counted
-from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ..result import Divergence
-from ..runner.runs import SpecRun
-from ..runner.timeouts import StopReason, W, WalkDriver, run_with_timeouts
+from ..runner.lockstep import Runner
+from ..runner.runs import AllowedStep, SpecRun
+from ..runner.timeouts import StopReason
 from .sizes import Parameters
+
+W = TypeVar("W", contravariant=True)
 
 _TEARS = 20  # crashes between the effects of one action in one size: each copies the session
 _ACCIDENTS = LookupError, TypeError, AttributeError, ArithmeticError, NameError
@@ -79,10 +71,16 @@ class RunCounts:
         self.compared.add(other.compared)
 
 
-class _Driver(WalkDriver[W], Protocol[W]):
+class _Driver(Protocol[W]):
+    runner: Runner
+    done: RunCounts
+
     @property
     def failure(self) -> object:
         """The first failure, or None."""
+
+    def __call__(self, runs: Iterable[W], /) -> None:
+        """Propose the runs."""
 
 
 @dataclass(frozen=True)
@@ -103,132 +101,80 @@ class CodeUnderTest:
         tell: Callable[[int], None] = lambda steps: None,
     ) -> RunFailure | None:
         """Drive runs until one fails. Raises LimitReached and KeyboardInterrupt."""
-        drive = _RunDriver(self, instance, parameters, done or RunCounts())
-        return drive.stuck() if self.gets_stuck(drive, runs, instance, tell) else drive.failure
+        drive = _RunDriver(self.runner(instance), done or RunCounts())
+        drive.runner.parameters = dict(parameters)
+        return drive.stuck() if self.gets_stuck(drive, runs, tell) else drive.failure
 
-    def gets_stuck(
-        self, drive: _Driver[W], runs: Iterable[W], instance: Instance, tell: Callable[[int], None]
-    ) -> bool:
+    def runner(self, instance: Instance) -> Runner:
+        """A new runner for the code."""
+        return Runner(instance, self.adapter, self.flaws, self.patience)
+
+    def gets_stuck(self, drive: _Driver[W], runs: Iterable[W], tell: Callable[[int], None]) -> bool:
         """Drive runs, and return True if a call hangs. Raises as `failure` does."""
         self.deadline.check()
-        limit = call_limit(self.patience, self.adapter, instance.processes)
-        driven = partial(run_with_timeouts, call_limit=limit, idle_limit=self.patience)
-        match driven(drive, runs, deadline=self.deadline, tell=tell):
-            case StopReason.STUCK:
-                return True
-            case StopReason.INTERRUPTED:
-                raise KeyboardInterrupt
-            case StopReason.LATE if drive.failure is None:
-                raise LimitReached
-        return False
+        runner = drive.runner
+        ended = runner.watch(partial(drive, runs), self.deadline, tell)
+        drive.done.add(RunCounts(steps=runner.steps, tears=runner.tears, compared=runner.compared))
+        if ended is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        if drive.failure is None and ended is StopReason.LATE:
+            raise LimitReached
+        return ended is StopReason.STUCK
 
 
 class _RunDriver:
-    """Drives runs, each in a new session, until one fails."""
+    """Proposes runs until one fails."""
 
-    def __init__(
-        self, code: CodeUnderTest, instance: Instance, parameters: Parameters, done: RunCounts
-    ) -> None:
-        self.calls = InlineExecutor()
+    def __init__(self, runner: Runner, done: RunCounts) -> None:
+        self.runner = runner
         self.done = done
-        self.given_up = False
         self.failure: RunFailure | None = None
-        self._code = code
-        self._parameters = parameters
-        self._names = tuple(variable.name for variable in instance.ir.variables)
-        self._evaluator = AutoCapacityEvaluator(instance, instance)
-        self._actions = instance.ir.actions
         self._torn: Counter[str] = Counter()
-        self._passive = is_passive(instance.ir)
-        results = SpecResults.of(instance.reference(), code.adapter)
-        self._new = partial(
-            SessionRun,
-            adapter=code.adapter,
-            variables=self._names,
-            calls=self.calls,
-            patience=code.patience,
-            compared=done.compared,
-            texts=with_strings(instance.ir),
-            processes=instance.processes,
-            results=results,
-            semantics=instance.reference(),
-        )
-        self._session = self._new()
         self._run = SpecRun(())
         self._taken = 0
 
     def __call__(self, runs: Iterable[SpecRun]) -> None:
+        runner = self.runner
         for run in runs:
-            self._session = self._new()
             self._run = run
             self._taken = 0
-            try:
-                self._drive(self._session, run)
-            except ReplayStopped as stopped:
-                self.failure = self._failed(stopped)
-            if (problem := self._session.close()) and not self.failure and not self.given_up:
-                outcome = Outcome.RAISED if self._session.has_raised else Outcome.ADAPTER_ERROR
-                self.failure = self._failed(ReplayStopped(outcome, problem))
-            self.done.runs += not self.given_up
-            if self.failure or self.given_up:
+            if stops := runner.take(runner.named(run.states[0]), self._steps(run)):
+                self.failure = self._failed(stops[0].stopped)
+            self.done.runs += not runner.given_up
+            if self.failure or runner.given_up:
                 break
 
-    def _drive(self, session: SessionRun, run: SpecRun) -> None:
-        before = self._named(run.states[0])
-        session.start(self._parameters, self._code.flaws, before)
+    def _steps(self, run: SpecRun) -> Iterator[AllowedStep]:
+        runner = self.runner
         for at, label in enumerate(run.labels):
-            if self.given_up:
-                return
             self._taken = at + 1
-            after = self._named(run.states[at + 1])
-            self.done.steps += 1
-            session.step(label, before, after)
+            before, after = map(runner.named, run.states[at : at + 2])
+            is_torn = self._torn[label.action] < _TEARS or self._taken == len(run.labels)
+            tears = runner.tears
+            yield AllowedStep(label, before, after, run.states[at] if is_torn else None)
             self.done.actions[label.action] += 1
-            if self._torn[label.action] < _TEARS or at + 1 == len(run.labels):
-                crashes = (step.label for step in self._steps(run.states[at], Kind.CRASH))
-                tears = session.tear(crashes, partial(self._crashed, run.states[at], label))
-                self._torn[label.action] += tears
-                self.done.tears += tears
-            before = after
-        session.finish(before, 0, passive=self._passive)
-
-    def _named(self, state: State) -> Named:
-        return dict(zip(self._names, state, strict=True))
-
-    def _steps(self, state: State, kind: Kind | None) -> Iterator[Transition]:
-        """The spec's steps of a kind, or of any. They are computed only as they are read."""
-        for name in (action.name for action in self._actions if kind in (None, action.kind)):
-            self.calls.number += 1  # This time is not that of a call which hangs.
-            yield from self._evaluator(methodcaller("steps_of", name, state))[0]
-
-    def _crashed(self, state: State, struck: Label) -> Iterator[Named]:
-        def steps(state: State, kind: Kind | None) -> Iterator[tuple[Label, State]]:
-            found = self._steps(state, kind)
-            return (
-                (step.label, step.target) for step in found if not isinstance(step.target, Trap)
-            )
-
-        return map(self._named, ends_after_crash(state, steps, struck))
+            self._torn[label.action] += runner.tears - tears
 
     def _failed(self, stopped: ReplayStopped) -> RunFailure:
         run = self._run.until(self._taken)
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
-        divergence = Divergence(
-            state,
-            label,
-            stopped.outcome,
-            stopped.reason,
-            stopped.differences,
-            reason_parts=stopped.reason_parts,
-        )
+        divergence = divergence_of(stopped, state, label)
         declines = stopped.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)
         declines |= stopped.error is not None and not isinstance(stopped.error, _ACCIDENTS)
-        return RunFailure(run, divergence, declines, self._session.has_begin)
+        return RunFailure(run, divergence, declines, self.runner.session.has_begin)
 
     def stuck(self) -> RunFailure:
         """The failure of a drive whose current call does not return."""
-        raised = self._session.background.raised()
-        seconds = counted(self._code.patience, "second")
-        reason = raised or f"{self.calls.doing} did not return within {seconds}"
-        stopped = ReplayStopped(Outcome.RAISED if raised else Outcome.INCONCLUSIVE, reason)
-        return self._failed(stopped)._replace(hangs=True)
+        return self._failed(self.runner.stuck())._replace(hangs=True)
+
+
+def divergence_of(stopped: ReplayStopped, state: State, label: Label | None) -> Divergence:
+    """The divergence of a run that was stopped in a step out of a state, or at its start."""
+    return Divergence(
+        state=state,
+        label=label,
+        outcome=stopped.outcome,
+        reason=stopped.reason,
+        differences=stopped.differences,
+        reason_parts=stopped.reason_parts,
+    )

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
+from quorate.traces.partial_states import Named
 
 
 class SpecRun(NamedTuple):
@@ -17,3 +20,38 @@ class SpecRun(NamedTuple):
     def until(self, steps: int) -> SpecRun:
         """Its first steps."""
         return SpecRun(self.states[: steps + 1], self.labels[:steps])
+
+
+class AllowedStep(NamedTuple):
+    """A step of the spec, after which the states must agree.
+
+    With the state `torn_from`, which is `before`, crashes between its effects are tried too.
+    """
+
+    label: Label
+    before: Named
+    after: Named
+    torn_from: State | None = None
+
+
+class ForbiddenStep(NamedTuple):
+    """A step that must change nothing, which `refusals` counts, or lead to an allowed state."""
+
+    label: Label
+    before: Named
+    is_allowed: Callable[[Named], bool]
+    refusals: Counter[str]
+
+
+class KeyedStep(NamedTuple):
+    """A step of one of so many `keys`. `judge` gets the states of all of them, and its result."""
+
+    key: int
+    keys: int
+    label: Label
+    before: Named
+    after: Named
+    judge: Callable[[Sequence[Named], object], None]
+
+
+ProposedStep = AllowedStep | ForbiddenStep | KeyedStep

@@ -5,18 +5,16 @@ from __future__ import annotations
 import math
 import threading
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
-from typing import Any, Protocol, TypeVar
+from typing import Protocol
 
 from quorate.harness.lockstep.session_run import InlineExecutor, leave_behind
 from quorate.language.base.stack import on_large_stack
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.stalls import OVERTIME, is_excused, promise_progress
-
-W = TypeVar("W", contravariant=True)
 
 _EVERY = 0.1  # polling interval in seconds
 _IDLE = 0.1  # processor seconds that a call may use while it waits
@@ -32,27 +30,24 @@ class StopReason(Enum):
     STUCK = "stuck"
 
 
-class WalkDriver(Protocol[W]):
-    """Drives walks with its `calls` until it is `given_up`, and counts them in `done.steps`."""
+class WalkDriver(Protocol):
+    """Takes `steps` with its `calls` until it is `given_up`."""
 
     calls: InlineExecutor
     given_up: bool
-    done: Any
-
-    def __call__(self, walks: Iterable[W], /) -> None:
-        """Drive them."""
+    steps: int
 
 
 def run_with_timeouts(
-    drive: WalkDriver[W],
-    walks: Iterable[W],
+    drive: WalkDriver,
+    work: Callable[[], None],
     *,
     call_limit: float,
     idle_limit: float = math.inf,
     deadline: Deadline = NO_DEADLINE,
     tell: Callable[[int], None] = lambda steps: None,
 ) -> StopReason:
-    """Drive walks, and `tell` the number of steps regularly.
+    """Do work with a driver, and `tell` the number of steps regularly.
 
     A drive that is given up has `call_limit` seconds to finish its call. A call that hardly uses
     the processor has only `idle_limit`.
@@ -60,7 +55,7 @@ def run_with_timeouts(
     calls = drive.calls
     future = Future[None]()
     # A daemon: a call that never returns must not keep the process from ending.
-    thread = threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True)
+    thread = threading.Thread(target=_done, args=(work, calls, future), daemon=True)
     ended = StopReason.DONE
     with closing(_CallTimer(calls, call_limit, idle_limit)) as timer:
         thread.start()
@@ -70,7 +65,7 @@ def run_with_timeouts(
                     thread.join()  # before anybody forks
                     future.result()
                     return ended
-                tell(drive.done.steps)
+                tell(drive.steps)
             except KeyboardInterrupt:
                 ended = StopReason.INTERRUPTED
                 drive.given_up = True

@@ -1,37 +1,32 @@
-"""Driving an implementation along walks, comparing states after every step."""
+"""Turns the walks of a plan into runs, and notes the moves that they cover or fail."""
 
 from __future__ import annotations
 
-import time
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 
 import numpy as np
 
-from quorate.harness.adapter import Adapter
 from quorate.harness.lockstep.collisions import COLLISION, collides
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.results import SpecResults
 from quorate.harness.lockstep.session_run import (
-    SHORT_WAIT,
-    InlineExecutor,
     ReasonParts,
     ReplayStopped,
     SessionRun,
-    is_passive,
 )
 from quorate.language.values.labels import Label
-from quorate.support.plurals import counted
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import Outcome, Setting
+from quorate.traces.trace import Outcome
 
 from ..graph import SpecGraph
 from ..moves import Mask
+from ..runner.lockstep import Runner, RunPhase
+from ..runner.runs import AllowedStep, ForbiddenStep, ProposedStep
 
 
 @dataclass(frozen=True)
@@ -134,251 +129,137 @@ class WalkResults:
 
 @dataclass
 class CodeWalkDriver:
-    """Drives walks, one after another, in one thread. A walk ends before a move that has failed."""
+    """Proposes walks to a runner. A walk ends before a move that has failed."""
 
     spec: SpecGraph
-    adapter: Adapter
-    parameters: Mapping[str, Setting]
-    flaws: tuple[str, ...]
-    patience: float
+    runner: Runner
     done: WalkResults
-    calls: InlineExecutor = field(default_factory=InlineExecutor)
-    spare: float = 0.0
-    """Seconds left to wait for work that is pending at the end of a walk."""
-    given_up: bool = False
-    """Set by another thread to stop the drive."""
     is_first: bool = False
     """True if the adapter has had no session before."""
 
     def __post_init__(self) -> None:
         """Nothing is under way."""
         self._under_way: tuple[PlannedWalk, int, int | None] = PlannedWalk(0, ()), 0, None
-        self._run: SessionRun | None = None
-        self._unclosed = False
-        self._seed = 0
-        self._processes = self.spec.graph.instance.processes
-        self._semantics = self.spec.graph.instance.reference()
-        self._results = SpecResults.of(self._semantics, self.adapter)
-        self._passive = is_passive(self.spec.graph.instance.ir)
+        self._has_failed_to_close = False
 
     def __call__(self, walks: Iterable[PlannedWalk]) -> None:
         """Drive them all."""
         done = self.done
-        for walk in walks:
-            if self.given_up:
+        for planned in walks:
+            if self.runner.given_up:
                 break
-            if not walk.moves or self._worth(walk):
+            good = list(takewhile(lambda move: not done.failing[move], planned.moves))
+            has_tries = any(taken <= len(good) for taken in planned.tries)
+            if has_tries or not planned.moves or not all(done.covered[move] for move in good):
                 known = len(done.failures)
-                self._drive(walk)
+                self._drive(replace(planned, moves=good))
                 done.failures[known:] = map(self._unless_collision, done.failures[known:])
-        if self.is_first and done.sessions == 1 and not done.failures and self._has_drawn:
+        is_lone = self.is_first and self.runner.sessions == 1
+        if is_lone and not done.failures and self.runner.session.has_drawn:
             lone = self._under_way[0]  # Only a later stage would meet what it has left.
-            if not self._agrees(lone, seed=0) and self._collides(lone):
+            if not self._agrees(lone, seed=0) and collides(partial(self._agrees, lone)):
                 no_step = PlannedWalk(lone.start, ())
                 done.failures.append(WalkFailure(no_step, 0, Outcome.INCONCLUSIVE, COLLISION))
 
-    @property
-    def _has_drawn(self) -> bool:
-        return self._run is not None and self._run.has_drawn
-
     def _unless_collision(self, failure: WalkFailure) -> WalkFailure:
         """Make a failure inconclusive if it needs what a session with the same seed has left."""
-        if failure.outcome is Outcome.INCONCLUSIVE or not self._has_drawn:
+        if failure.outcome is Outcome.INCONCLUSIVE or not self.runner.session.has_drawn:
             return failure
         moves = failure.walk.moves[: failure.taken + (failure.move is not None)]
-        if not self._collides(PlannedWalk(failure.walk.start, moves, waits=failure.late)):
+        walk = PlannedWalk(failure.walk.start, moves, waits=failure.late)
+        if not collides(partial(self._agrees, walk)):
             return failure
         stopped = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
         return WalkFailure.of(failure.walk, failure.taken, stopped, failure.beyond)
 
-    def _collides(self, walk: PlannedWalk) -> bool:
-        """True if a walk agrees with a new seed, but not with that seed again."""
-        return collides(partial(self._agrees, walk))
-
     def _agrees(self, walk: PlannedWalk, seed: int) -> bool:
-        """Drive a walk without adding to the results."""
-        if self.given_up:
-            return True
-        done = self.done
-        self.done = WalkResults.empty(self.spec.moves.number)
-        self._seed = seed
-        try:
-            self._drive(walk)
-            return not self.done.failures
-        finally:
-            self.done = done
-            self._seed = 0
+        """Take a walk without adding to the coverage."""
+        steps = map(self._step, walk.moves)
+        start = self.spec.at(walk.start)
+        runner = self.runner
+        return runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
 
-    def stuck(self) -> WalkFailure:
-        """The failure of a drive whose current call does not return."""
-        walk, taken, beyond = self._under_way
-        if self._run is not None and (raised := self._run.background.raised()):
-            return WalkFailure(walk, taken, Outcome.RAISED, raised, beyond=beyond)
-        reason = f"{self.calls.doing} did not return within {counted(self.patience, 'second')}"
-        parts = ReasonParts(reason, self._run.still_running() if self._run else "")
-        return WalkFailure.of(walk, taken, ReplayStopped(Outcome.INCONCLUSIVE, parts), beyond)
-
-    def _worth(self, walk: PlannedWalk) -> bool:
-        """Return True if the walk covers something new before its first failing move."""
-        failing = self.done.failing
-        covered = self.done.covered
-        good = list(takewhile(lambda move: not failing[move], walk.moves))
-        return not all(covered[move] for move in good) or any(t <= len(good) for t in walk.tries)
+    def note_stuck(self) -> None:
+        """Add the failure of the call that does not return."""
+        self._note(RunPhase.STEP, self.runner.stuck())
 
     def _drive(self, walk: PlannedWalk) -> None:
-        moves = self.spec.moves
-        done = self.done
         self._under_way = walk, 0, None
-        try:
-            run = self._started(walk.start)
-        except ReplayStopped as stopped:
-            done.failures.append(WalkFailure.of(PlannedWalk(walk.start, ()), 0, stopped))
-            done.failing[moves.first[walk.start] : moves.first[walk.start + 1]] = True
-            return
-        before = self.spec.at(walk.start)
-        reached = 0
-        forks = run.forks
-        if forks:
-            self._try_others(walk, 0, run)
-        for taken, move in enumerate(walk.moves):
-            if self.given_up or done.failing[move]:
-                break
-            self._under_way = (walk, taken, None)
-            self._run = run
-            after = self.spec.at(moves.target.item(move))
-            done.steps += 1
-            try:
-                run.step(self.spec.label(move), before, after)
-                if not done.covered[move]:
-                    done.torn_steps += self._tear(run, move)
-            except ReplayStopped as stopped:
-                done.failing[move] = True
-                done.failures.append(WalkFailure.of(walk, taken, stopped))
-                break
-            done.covered[move] = True
-            before = after
-            reached = taken + 1
-            if forks:
-                self._try_others(walk, reached, run)
-        else:
-            self._finish(run, walk, before)
-        self._close(run, walk)
-        # Only now: two sessions at once might need the same port or file.
-        for taken in () if forks else range(reached + 1):
+        postponed: list[int] = []
+        steps = self._steps(walk, postponed)
+        for stop in self.runner.take(self.spec.at(walk.start), steps, waits=walk.waits):
+            self._note(*stop)
+        for taken in postponed:  # Two sessions at once might need the same port or file.
             self._try_others(walk, taken, None)
 
-    def _finish(self, run: SessionRun, walk: PlannedWalk, last: Named) -> None:
-        """Let pending work run on after a walk. A failure counts as one of its last move."""
-        began = time.monotonic()
-        taken = max(0, len(walk.moves) - 1)
-        self._under_way = (walk, taken, None)
-        self._run = run
-        try:
-            run.finish(last, self.spare if walk.waits else 0, passive=self._passive)
-        except ReplayStopped as stopped:
-            self.done.failures.append(replace(WalkFailure.of(walk, taken, stopped), late=True))
-            self.done.failing[list(walk.moves[taken:])] = True
-        # A long wait counts as a second or more: what never ends is not waited for again and again.
-        spent = time.monotonic() - began
-        self.spare = max(0, self.spare - (spent if spent < SHORT_WAIT else max(spent, 1)))
+    def _steps(self, walk: PlannedWalk, postponed: list[int]) -> Iterator[ProposedStep]:
+        """Yield the steps of a walk. Its tries are `postponed` if the session has no `fork`."""
+        session = self.runner.session
+        for taken in range(len(walk.moves) + 1):
+            if taken in walk.tries and session.forks:
+                self._try_others(walk, taken, session)
+            elif taken in walk.tries:
+                postponed.append(taken)
+            if taken < len(walk.moves):
+                move = walk.moves[taken]
+                self._under_way = walk, taken, None
+                yield self._step(move)
+                self.done.covered[move] = True
+        self._under_way = walk, max(0, len(walk.moves) - 1), None
 
-    def _tear(self, run: SessionRun, move: int) -> int:
+    def _step(self, move: int) -> AllowedStep:
+        """The step of a move. Crashes between its effects are tried until it is covered."""
         spec = self.spec
-        state = spec.moves.state.item(spec.moves.source.item(move))
-        return run.tear(spec.labels(state), lambda: spec.crashed(state, spec.label(move)))
+        source = spec.moves.state.item(spec.moves.source.item(move))
+        after = spec.at(spec.moves.target.item(move))
+        torn_from = None if self.done.covered[move] else spec.values(source)
+        return AllowedStep(spec.label(move), spec.state(source), after, torn_from)
 
-    def _close(self, run: SessionRun, walk: PlannedWalk) -> None:
-        """Close a session. The first failure to close is recorded as an adapter error.
+    def _note(self, phase: RunPhase, stopped: ReplayStopped) -> None:
+        """Add a failure of the run that is under way. Pending work counts for its last step."""
+        walk, taken, beyond = self._under_way
+        if phase is RunPhase.CLOSE:
+            if self._has_failed_to_close:
+                return
+            self._has_failed_to_close = True
+            failure = WalkFailure.of(walk, len(walk.moves), stopped)
+        elif phase is RunPhase.START and beyond is None:
+            first = self.spec.moves.first
+            self.done.failing[first[walk.start] : first[walk.start + 1]] = True
+            failure = WalkFailure.of(PlannedWalk(walk.start, ()), 0, stopped)
+        else:
+            failure = WalkFailure.of(walk, taken, stopped, beyond)
+        self.done.failures.append(replace(failure, late=phase is RunPhase.PENDING))
+        if failure.move is not None:
+            self.done.failing[failure.move] = True
 
-        A task or thread that raises meanwhile counts against the last step.
-        """
-        known = run.has_raised
-        problem = run.close()
-        if run.has_raised and not known:
-            walk, taken, beyond = self._under_way
-            failure = WalkFailure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
-            self.done.failures.append(failure)
-        elif problem and not self.given_up and not self._unclosed:
-            self._unclosed = True
-            stopped = ReplayStopped(Outcome.ADAPTER_ERROR, problem)
-            self.done.failures.append(WalkFailure.of(walk, len(walk.moves), stopped))
-
-    def _started(self, position: int) -> SessionRun:
-        """Start a new session. Copying one would hide state that sessions share by mistake."""
-        spec = self.spec
-        self._run = run = SessionRun(
-            adapter=self.adapter,
-            variables=spec.names,
-            calls=self.calls,
-            patience=self.patience,
-            compared=self.done.compared,
-            texts=spec.texts,
-            processes=self._processes,
-            results=self._results,
-            semantics=self._semantics,
-        )
-        run.seed = self._seed
-        try:
-            run.start(self.parameters, self.flaws, spec.at(position))
-        except ReplayStopped:
-            run.close()
-            raise
-        self.done.sessions += 1
-        return run
-
-    def _try_others(self, walk: PlannedWalk, taken: int, run: SessionRun | None) -> None:
+    def _try_others(self, walk: PlannedWalk, taken: int, session: SessionRun | None) -> None:
         """Try the forbidden steps, each on a copy of a session, or else on a new one."""
-        if taken not in walk.tries:
-            return
-        state = self.spec.state_after(walk.start, walk.moves, taken)
+        spec = self.spec
+        state = spec.state_after(walk.start, walk.moves, taken)
         self.done.tried.add(state)
+        way = walk.moves[:taken] if session is None else ()
         for number in self._forbidden(walk, state):
             self.done.attempts += 1
-            self._under_way = (walk, taken, number)
-            trial = None
-            try:
-                self._run = trial = self._started(walk.start) if run is None else run.fork()
-                if run is None:
-                    self._repeat(trial, walk, taken)
-                is_ignored = self._attempt(trial, number, state)
-                trial.finish(self.spec.state(state), 0, passive=self._passive and is_ignored)
-            except ReplayStopped as stopped:
-                self.done.failures.append(WalkFailure.of(walk, taken, stopped, number))
-            finally:
-                if trial is not None:
-                    self._close(trial, PlannedWalk(walk.start, walk.moves[:taken]))
+            self._under_way = walk, taken, number
+            label = spec.others[number]
+            is_allowed = partial(self._is_allowed, state, label)
+            last = ForbiddenStep(label, spec.state(state), is_allowed, self.done.refused)
+            steps: list[ProposedStep] = [*map(self._step, way), last]
+            left = iter(steps)
+            for phase, stopped in self.runner.take(spec.at(walk.start), left, fork_of=session):
+                if phase is RunPhase.STEP and (untaken := len(list(left))):
+                    step = step_text(steps[-1 - untaken].label)
+                    stopped.reason = f"on the way here again, at {step}: {stopped.reason}"
+                self._note(phase, stopped)
 
     def _forbidden(self, walk: PlannedWalk, state: int) -> Iterator[int]:
         """Yield the indices of the steps to try in a state."""
         allowed = set(self.spec.labels(state))
         for number, label in enumerate(self.spec.others):
-            left_out = walk.asked is not None and number not in walk.asked
-            if not (left_out or label in allowed or self.given_up) and self.spec.may_ask(
-                state, label
-            ):
+            is_asked = label not in allowed and (walk.asked is None or number in walk.asked)
+            if is_asked and not self.runner.given_up and self.spec.may_ask(state, label):
                 yield number
-
-    def _repeat(self, run: SessionRun, walk: PlannedWalk, taken: int) -> None:
-        """Take the first moves of a walk in a new session. They have agreed once before."""
-        before = self.spec.at(walk.start)
-        for move in walk.moves[:taken]:
-            label = self.spec.label(move)
-            after = self.spec.at(self.spec.moves.target[move])
-            self.done.steps += 1
-            try:
-                run.step(label, before, after)
-            except ReplayStopped as stopped:
-                stopped.reason = f"on the way here again, at {step_text(label)}: {stopped.reason}"
-                raise
-            before = after
-
-    def _attempt(self, run: SessionRun, number: int, state: int) -> bool:
-        """Try a forbidden step; True if nothing changed. Raises ReplayStopped if it is taken."""
-        label = self.spec.others[number]
-        before = self.spec.state(state)
-        is_ignored = run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown))
-        self.done.refused[label.action] += is_ignored
-        return is_ignored
 
     def _is_allowed(self, state: int, label: Label, shown: Named) -> bool:
         """Return True if a similar step, or this one with larger bounds, gives the shown state."""

@@ -6,6 +6,7 @@ import math
 import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from itertools import chain, islice
 
 import numpy as np
@@ -14,8 +15,6 @@ from quorate.checkers.specs.explorer.bfs.search import SearchEnd
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import LONG_WAIT
-from quorate.harness.lockstep.setup import call_limit
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
@@ -34,7 +33,8 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance, CoverageGoal, DrivenInstance
-from ..runner.timeouts import StopReason, run_with_timeouts
+from ..runner.lockstep import Runner
+from ..runner.timeouts import StopReason
 from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
@@ -212,31 +212,21 @@ class TransitionTester:
         deadline.
         """
         deadline = self.deadline if done is None else NO_DEADLINE
-        patience = self.options.step_limit
         self._has_paused = False
         is_first = done is None and not self.done.sessions
         if done is None:
             done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
             walks = self._while_open(walks, done)
-        drive = CodeWalkDriver(
-            spec=self.spec,
-            adapter=self.adapter,
-            parameters=self.parameters,
-            flaws=self.options.flaws,
-            patience=patience,
-            done=done,
-            spare=LONG_WAIT,
-            is_first=is_first,
-        )
-        limit = call_limit(patience, self.adapter, self.graph.instance.processes)
-        ended = run_with_timeouts(
-            drive, walks, call_limit=limit, idle_limit=patience, deadline=deadline, tell=tell
-        )
+        options = self.options
+        runner = Runner(self.instance, self.adapter, options.flaws, options.step_limit)
+        drive = CodeWalkDriver(self.spec, runner, done, is_first)
+        ended = runner.watch(partial(drive, walks), deadline, tell)
         if ended is StopReason.STUCK:
-            failure = drive.stuck()
-            done.failures.append(failure)
-            if failure.move is not None:
-                done.failing[failure.move] = True
+            drive.note_stuck()
+        done.steps = runner.steps
+        done.sessions = runner.sessions
+        done.torn_steps = runner.tears
+        done.compared = runner.compared
         if ended is StopReason.DONE and self._has_paused:
             ended = StopReason.PAUSED
         return done, ended
@@ -250,7 +240,7 @@ class TransitionTester:
             outcomes = (failure.outcome for failure in done.failures)
             if self.options.fail_fast and set(outcomes) - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True
-            if done.steps and self._pause.is_over:
+            if walk.moves and self._pause.is_over:
                 self._has_paused = True
                 return
 

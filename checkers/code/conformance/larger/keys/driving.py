@@ -4,30 +4,25 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from copy import deepcopy
 from typing import NamedTuple
 
-from quorate.harness.adapter import Control
 from quorate.harness.lockstep.result_record import ReturningRun
 from quorate.harness.lockstep.session_run import (
-    InlineExecutor,
     ReasonParts,
     ReplayStopped,
-    SessionRun,
 )
-from quorate.harness.lockstep.setup import with_strings
-from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import KeyedSteps, Outcome, stored
+from quorate.traces.trace import KeyedSteps, Outcome
 
 from ...result import Divergence
-from ...runner.runs import SpecRun
-from ..driving import CodeUnderTest, RunCounts
+from ...runner.lockstep import Runner
+from ...runner.runs import KeyedStep, SpecRun
+from ..driving import RunCounts, divergence_of
 from .judging import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 
 Histories = list[list[KeyHistory]]
@@ -61,56 +56,39 @@ class KeyDriver:
     `dropped` counts the walks that ended without a verdict, by their reason.
     """
 
-    def __init__(
-        self, code: CodeUnderTest, instance: Instance, judge: KeyJudge, done: RunCounts
-    ) -> None:
-        self.calls = InlineExecutor()
+    def __init__(self, runner: Runner, judge: KeyJudge, done: RunCounts) -> None:
+        self.runner = runner
         self.done = done
-        self.given_up = False
         self.failure: KeyedFailure | None = None
         self.taken: list[tuple[int, Label]] = []
         self.dropped: Counter[str] = Counter()
         self._held_back: set[str] = set()
         self._agreed: set[str] = set()
-        self._code = code
-        self._instance = instance
         self._judge = judge
-        self._texts = with_strings(instance.ir)
         self._keys: Histories = []
 
     def __call__(self, walks: Iterable[KeyedWalk]) -> None:
         """Drive them."""
-        code = self._code
+        runner = self.runner
         for walk in walks:
             self.taken = []
             self._keys = [[self._judge.begun(walk.start)]] * walk.keys
-            session = SessionRun(
-                code.adapter, self._judge.names, self.calls, code.patience, texts=self._texts
-            )
             is_judged = True
             try:
-                self._drive(session, walk)
+                if stops := runner.take(runner.named(walk.start), self._steps(walk)):
+                    self.failure = self._failed(stops[0].stopped)
             except (Undecidable, CapacityLimitReached) as error:
                 self.dropped[str(error).partition("\n")[0]] += 1
                 is_judged = False
-            except ReplayStopped as stopped:
-                self.failure = self._failed(stopped)
             except KeyMismatch as mismatch:
                 self.failure = self._mismatched(mismatch)
-            if (problem := session.close()) and not self.failure and not self.given_up:
-                outcome = Outcome.RAISED if session.has_raised else Outcome.ADAPTER_ERROR
-                self.failure = self._failed(ReplayStopped(outcome, problem))
-            self.done.runs += is_judged and not self.given_up
-            if self.failure or self.given_up:
+            self.done.runs += is_judged and not runner.given_up
+            if self.failure or runner.given_up:
                 break
 
-    def _drive(self, session: SessionRun, walk: KeyedWalk) -> None:
+    def _steps(self, walk: KeyedWalk) -> Iterator[KeyedStep]:
         judge = self._judge
-        parameters = stored(self._instance.parameters)
-        session.start(parameters, self._code.flaws, judge.named(walk.start))
         for key, label in walk.steps(self._keys):
-            if self.given_up:
-                return
             if not judge.allows(self._keys[key], label):
                 continue
             is_shared = label.action in judge.shared
@@ -121,26 +99,24 @@ class KeyDriver:
             step = next((step for step in options if step.label == label), options[0])
             assert not isinstance(step.target, Trap)
             self.taken.append((key, step.label))
-            self.done.steps += 1
-            session.select_key(key)
-            session.take(step.label, judge.named(self._keys[key][0].last), judge.named(step.target))
-            if effects := session.effects():
-                reason = f"beyond the spec's step it did: {', '.join(effects)}"
-                raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason)
-            result = session.result
-            views = list(self._views(session))
-            self._keys[:] = judge.judged(self._keys, key, step.label, views, result)
-            if judge.records_result(label.action):
-                self._note_result(key, label, result)
-            self.done.actions[label.action] += 1
-            self._agreed.add(label.action)
+            before = judge.named(self._keys[key][0].last)
+            after = judge.named(step.target)
+            yield KeyedStep(key, walk.keys, step.label, before, after, self._judge_last)
+
+    def _judge_last(self, views: Sequence[Named], result: object) -> None:
+        key, label = self.taken[-1]
+        self._keys[:] = self._judge.judged(self._keys, key, label, views, result)
+        if self._judge.records_result(label.action):
+            self._note_result(key, label, result)
+        self.done.actions[label.action] += 1
+        self._agreed.add(label.action)
 
     def _note_result(self, key: int, label: Label, result: object) -> None:
         nearest = min(self._keys[key], key=lambda history: len(history.wrong_result))
 
         def run() -> ReturningRun:
             keys = KeyedSteps(len(self._keys), key, tuple(self.taken))
-            parameters = stored(self._instance.parameters)
+            parameters = self.runner.parameters
             return ReturningRun(parameters, nearest.run.states, nearest.run.labels, keys)
 
         record = self.done.compared.results
@@ -151,13 +127,6 @@ class KeyDriver:
         for reason, count in self.dropped.items():
             yield OmissionKind.DROPPED_KEY_RUNS.of(counted(count, "run"), reason)
         yield from OmissionKind.UNSHARED_STEP.each(sorted(self._held_back - self._agreed))
-
-    def _views(self, session: SessionRun) -> Iterator[Named]:
-        for key in range(len(self._keys)):
-            session.select_key(key)
-            view = session.project()
-            # `project` may fill the same containers for the next key. The scheduler copies them.
-            yield view if self._code.adapter.control is Control.SCHEDULED else deepcopy(dict(view))
 
     def _mismatched(self, mismatch: KeyMismatch) -> KeyedFailure:
         fields = ", ".join(difference.field for difference in mismatch.differences)
@@ -179,21 +148,13 @@ class KeyDriver:
         return self._failure(stopped, key, self._keys[key][0].run)
 
     def _failure(self, stopped: ReplayStopped, key: int, run: SpecRun) -> KeyedFailure:
-        divergence = Divergence(
-            state=self._keys[key][0].last,
-            label=self.taken[-1][1] if self.taken else None,
-            outcome=stopped.outcome,
-            reason=stopped.reason,
-            differences=stopped.differences,
-            reason_parts=stopped.reason_parts,
-        )
+        label = self.taken[-1][1] if self.taken else None
+        divergence = divergence_of(stopped, self._keys[key][0].last, label)
         return KeyedFailure(KeyedSteps(len(self._keys), key, tuple(self.taken)), run, divergence)
 
     def stuck(self) -> KeyedFailure:
         """The failure of a drive whose current call does not return."""
-        seconds = counted(self._code.patience, "second")
-        reason = f"{self.calls.doing} did not return within {seconds}"
-        return self._failed(ReplayStopped(Outcome.INCONCLUSIVE, reason))._replace(hangs=True)
+        return self._failed(self.runner.stuck())._replace(hangs=True)
 
 
 def given_steps(start: State, keys: int, steps: Sequence[tuple[int, Label]]) -> KeyedWalk:

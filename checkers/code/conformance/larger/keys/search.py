@@ -80,9 +80,9 @@ class KeyTester:
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
         self.most_keys = max(walk.keys for walk in walks)
-        drive = KeyDriver(self.code, self.instance, self._judge, done)
+        drive = KeyDriver(self.code.runner(self.instance), self._judge, done)
         try:
-            is_stuck = self.code.gets_stuck(drive, walks, self.instance, tell)
+            is_stuck = self.code.gets_stuck(drive, walks, tell)
         finally:
             self.doubts = tuple(drive.doubts())
         return drive.stuck() if is_stuck else drive.failure
@@ -132,8 +132,8 @@ class KeyTester:
         return DivergenceGroup(failure.divergence, 1, trace)
 
     def _driven(self, code: CodeUnderTest, walk: KeyedWalk) -> KeyDriver:
-        drive = KeyDriver(code, self.instance, self._judge, RunCounts())
-        if code.gets_stuck(drive, [walk], self.instance, lambda steps: None):
+        drive = KeyDriver(code.runner(self.instance), self._judge, RunCounts())
+        if code.gets_stuck(drive, [walk], lambda steps: None):
             drive.failure = drive.stuck()
         return drive
 
