@@ -26,6 +26,7 @@ from typing import IO, Any, Generic, TypeVar, cast
 from weakref import WeakSet
 
 from . import keeper, lifeline
+from .coverage_py.forks import add_measurements, take_measurements
 from .limits import NO_DEADLINE, Deadline, LimitReached
 from .stalls import StallWatch
 
@@ -252,7 +253,8 @@ class _WorkerProcess:
         alive = self._process.is_alive()
         if self.pipe.poll():
             with contextlib.suppress(EOFError, OSError):
-                value, error = self.pipe.recv()
+                value, error, measured = self.pipe.recv()
+                add_measurements(measured)
                 return value, error
         elif alive:
             if (stall := self._watch.stall(self._process.pid or 0)) is not None:
@@ -333,16 +335,16 @@ def leave_interrupts() -> None:
 
 
 def _answer(work: Callable[[Any], Any], task: Any) -> bytes:
-    """Run a task, and pickle its value and error."""
+    """Run a task, and pickle its value, its error, and what coverage.py has measured."""
     try:
-        return pickle.dumps((work(task), None))
+        return pickle.dumps((work(task), None, take_measurements()))
     except Exception as error:  # noqa: BLE001 - raised again in the parent
         try:
             copy = pickle.loads(pickle.dumps(error))
         except Exception:  # noqa: BLE001 - unpickling calls arbitrary constructors
             copy = RuntimeError(f"{type(error).__name__}: {error}")
         copy.add_note("In a worker:\n" + "".join(traceback.format_tb(error.__traceback__)))
-        return pickle.dumps((None, copy))
+        return pickle.dumps((None, copy, take_measurements()))
 
 
 def _scratch_file() -> IO[bytes]:

@@ -18,6 +18,7 @@ from quorate.checkers.errors import SpecProblem
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.support import keeper
 from quorate.support.annotations import signature_of
+from quorate.support.coverage_py.forks import add_measurements, take_measurements
 from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.results import CommandResult
@@ -121,6 +122,8 @@ class _CallApart:
             relay.show_progress(load())
         elif kind == "modules":
             _wanted[:] = load()
+        elif kind == "measurements":
+            add_measurements(load())
         elif kind in self._callbacks:
             self._arguments[kind](load())
         elif self._answer is None:  # An interrupt may follow a result.
@@ -137,6 +140,7 @@ class _CallApart:
                 frames = "".join(traceback.format_tb(error.__traceback__))
                 error.add_note(f"In the process that ran the code:\n{frames}")
             sender.send("error", error)
+        sender.send("measurements", take_measurements())
         atexit._run_exitfuncs()
         sender.send("modules", [name for name in list(sys.modules) if _is_wanted(name, inherited)])
         flush_streams()

@@ -31,6 +31,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
+from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
@@ -224,6 +225,8 @@ def _of_nodes(
 
 def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[JobResult | None]:
     """Return the cached results that are still valid for one manifest's implementations."""
+    if is_measuring():  # coverage.py can count only what runs.
+        return [None] * len(jobs)
     try:
         first = from_manifest(jobs[0].manifest)
         pairs = [(job, first.for_code(job.code.name)) for job in jobs]

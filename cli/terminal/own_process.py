@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 from typing import NoReturn
 
+from quorate.support.coverage_py.forks import inherit_data_file
 from quorate.support.limits import LimitReached
 from quorate.support.omissions import Omission, doubt_lines
 from quorate.support.results import Status
@@ -32,6 +33,7 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
     was_speaking = stages.speaks()
     fork = SupervisedFork()
     if fork.start():
+        inherit_data_file()
         if was_speaking:
             stages.resume()
         return

@@ -27,6 +27,7 @@ from quorate.harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecis
 from quorate.harness.event_loop.servers.recording import StatementRecorder
 from quorate.harness.event_loop.threaded.threads import ScheduledThread
 from quorate.harness.user_errors import is_own, place_in_package
+from quorate.support.coverage_py.tracing import beside_coverage
 
 _KEPT = 5000
 _LIBRARY_ROWS = 3  # in one stretch
@@ -97,8 +98,8 @@ class TimelineRecorder:
         run = asyncio.Handle._run
         before = (sys.gettrace(), threading.gettrace())
         asyncio.Handle._run = lambda handle: self._callback(handle, run)  # type: ignore[assignment, method-assign]
-        sys.settrace(self._entered)
-        threading.settrace(self._entered)
+        sys.settrace(beside_coverage(before[0], self._entered))
+        threading.settrace(beside_coverage(before[1], self._entered))
         try:
             yield
         finally:

@@ -22,6 +22,8 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
 
+from quorate.support.coverage_py.tracing import beside_coverage, is_of_coverage
+
 from ...servers.protocols import is_database_library
 from ...user_errors import is_foreign, is_own
 from ..scheduler import here
@@ -235,6 +237,8 @@ def _frees_connection(lock: object, operation: str, threads: ThreadScheduler) ->
 
 def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], Any]:
     """A trace function with points at lines. It also serves an `outer` one that is Python's."""
+    if is_of_coverage(outer):
+        outer = beside_coverage(outer)
     outer = outer if inspect.ismethod(outer) else None
     threads = local.threads
     libraries = threads.libraries
@@ -263,6 +267,7 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
         is_within = back and libraries.has_points(back) and back.f_lineno in points(back.f_code)
         if not (lines or is_within):
             return inner
+        frame.f_trace_lines = True  # coverage.py turns them off in files that it omits.
 
         def traced(frame: FrameType, event: str, arg: Any) -> Any:
             if event == "line" and frame.f_lineno in lines:

@@ -23,6 +23,8 @@ from functools import partial
 from traceback import walk_tb
 from typing import Any, TypeVar
 
+from quorate.support.coverage_py.tracing import ALREADY_RUNNING
+
 from ...user_errors import is_foreign, is_own
 from ..frames import (
     IN_PYTHON,
@@ -239,7 +241,7 @@ class ThreadScheduler:
             self.is_main_traced = True
             entered = self.tracer()
             for frame, _ in thread_stack(sys._getframe()):
-                frame.f_trace = entered(frame, "call", None)
+                frame.f_trace = entered(frame, "call", ALREADY_RUNNING)
             sys.settrace(entered)
             if self.profiler is not None and self.service is None:
                 sys.setprofile(self.profiler(sys.getprofile()))

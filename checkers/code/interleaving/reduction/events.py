@@ -9,6 +9,8 @@ from contextlib import ExitStack, contextmanager
 from types import CodeType, FrameType
 from typing import Any
 
+from quorate.support.coverage_py.tracing import beside_coverage
+
 from .steps import Irreducible
 
 _monitoring: Any = getattr(sys, "monitoring", None)
@@ -57,7 +59,7 @@ class InterpreterEvents:
                 self._register(lambda *_: self._on_instruction(sys._getframe(1)))
             # Python 3.11 needs it. Later ones drop a frame's instructions if tracing begins in it.
             undo.callback(sys.settrace, sys.gettrace())
-            sys.settrace(lambda *_: None)
+            sys.settrace(beside_coverage(sys.gettrace()))
             for install in (threading.setprofile, sys.setprofile):
                 undo.callback(install, None)
                 install(self._profile)
