@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from quorate.checkers.result import PropertyVerdict
-from quorate.support.omissions import OmissionKind, doubt_lines
+from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines
 
 from .doubts import unneeded_lines
 from .findings import INSTANCE, ReportedFinding, findings
@@ -78,7 +78,8 @@ def _case(
     premises = () if finding else judged.premises.get(name, ())
     lines = [*doubts, *(one for one in premises if one not in "".join(doubts)), *unneeded]
     if isinstance(test := judged.evidence, ConformanceSummary):
-        lines += [f"{name} {test.verdict.value}: {test.result.tried}", *test.result.remarks]
+        word = bug_phrase(judged.omissions) or test.verdict.value
+        lines += [f"{name} {word}: {test.result.tried}", *test.result.remarks]
     elif isinstance(test, NodeSummary):
         lines += [f"{name} {test.verdict.value}: {test.tried}", *test.remarks]
     if told := "\n".join(lines):

@@ -36,7 +36,7 @@ def markdown(judged: Sequence[JobResult], review: ChangeReview | None = None) ->
 
 
 def headline(judged: Sequence[JobResult], *, says_passed: bool = True) -> str:
-    """Summarise all results in one line. Without `says_passed`, the caller says that word."""
+    """Summarise all results in one line. Without `says_passed`, that word is left out."""
     told = tally(judged, with_cached=True, says_passed=says_passed)
     if silent := sum(one.claims_nothing for one in instances(judged)):
         told += f", {silent:,} without a claim that was judged"
@@ -79,7 +79,8 @@ def _head(judged: Sequence[JobResult], review: ChangeReview, *, with_models: boo
     first = f"{review_headline(review)}; " if review.promises else ""
     if bug := bug_phrase(omissions_of(judged)):
         first = f"the code {bug}; {first}"
-    yield f"## Quorate: {first}{headline(judged)}{also}"
+    is_broken = bug or any(promise.fails for promise in review.promises)
+    yield f"## Quorate: {first}{headline(judged, says_passed=not is_broken)}{also}"
     yield ""
     sentences = [text for text, _ in promise_sentences(review, with_models=with_models)]
     if items := sentences + doubts + unneeded_lines(judged):

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from quorate.checkers.specs.review.result import FindingKind
 from quorate.harness.judgement import CodeGrade
 from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase
+from quorate.support.omissions.lists import failing_setting
 from quorate.support.plurals import counted
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
@@ -78,7 +79,9 @@ def suspected_bug(protocols: Sequence[ProtocolReport]) -> str:
 def assurance(protocols: Sequence[ProtocolReport]) -> str:
     """The sentence for a report in which nothing has failed."""
     if bug := suspected_bug(protocols):
-        return f"{bug}. That is a doubt and no failure only because the project is not strict."
+        jobs = (job for protocol in protocols for job in protocol.judged)
+        setting = failing_setting(omission for job in jobs for omission in job.omissions)
+        return f"{bug}. That is no failure only because the project lacks `{setting}`."
     claims = [claim for protocol in protocols for claim in protocol.claims]
     kept = [claim for claim in claims if claim.verdict in GOOD]
     code = _code_clause(protocols)

@@ -11,6 +11,9 @@ from .omissions import Omission
 
 Evidence = TypeVar("Evidence", covariant=True)
 
+WARNING = "warning"
+"""The outcome of a result whose status is HOLDS although it shows a bug."""
+
 
 class Status(IntEnum):
     """The meaning of an outcome, whatever its word is, and the exit status of the command."""

@@ -17,8 +17,9 @@ from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.support.errors import UsageError
 from quorate.support.omissions import bug_phrase
+from quorate.support.omissions.lists import failing_setting
 from quorate.support.plurals import counted
-from quorate.support.results import CommandResult, Status, gravest
+from quorate.support.results import WARNING, CommandResult, Status, gravest
 from quorate.traces.statements import statements_json
 
 from .. import arguments
@@ -190,8 +191,10 @@ def judge_project(
     verdict = _verdict(judged, time.perf_counter() - began)
     if review is not None and review.promises:
         reason = f"{review_headline(review)}; {verdict.reason}"
-        if verdict.status is Status.HOLDS:
-            reason = f"but {reason}".replace("; but ", "; ", 1)
+        if verdict.status is Status.HOLDS and any(promise.fails for promise in review.promises):
+            verdict = replace(verdict, outcome=WARNING)
+        elif verdict.status is Status.HOLDS and verdict.outcome != WARNING:
+            reason = f"but {reason}"
         verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
 
@@ -213,7 +216,9 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
         if bug := bug_phrase(omissions_of(judged)):
-            reason = f"but the code {bug}, which would fail with `strict = true`; {reason}"
+            outcome = WARNING
+            setting = failing_setting(omissions_of(judged))
+            reason = f"the code {bug}, which would fail with `{setting}`; {reason}"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,

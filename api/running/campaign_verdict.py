@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING
 
 from quorate.checkers.code.stages import CampaignStage
 from quorate.reports.json_objects import Json
+from quorate.support.omissions import bug_phrase
 from quorate.support.plurals import counted
-from quorate.support.results import CommandResult, Status
+from quorate.support.results import WARNING, CommandResult, Status
 from quorate.traces.display.contrasts import contrast
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
@@ -34,9 +35,10 @@ _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of tra
 def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
     """The result of `quorate conform`."""
     verdict = report.result.agreement
+    has_bug = verdict.status is Status.HOLDS and bug_phrase(report.omissions)
     return CommandResult(
         status=verdict.status,
-        outcome=verdict.value,
+        outcome=WARNING if has_bug else verdict.value,
         reason=summary(report),
         evidence=report,
         covered=coverage_line(report),
@@ -83,8 +85,8 @@ def summary(report: ConformanceReport) -> str:
         agreed = f"{name} agreed with the spec after every step"
         if any(tolerated.guard for tolerated in result.tolerated):
             agreed = f"{name} takes the steps that the spec allows, but lacks a needed guard"
-        elif result.tolerated:
-            agreed = f"{name} reaches the states of the spec, but returns a wrong result"
+        elif bug := bug_phrase(report.omissions):
+            agreed = f"{name} reaches the states of the spec, but {bug}"
         return "; ".join(reasons) or f"{agreed}: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason

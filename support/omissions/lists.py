@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from .kinds import OmissionKind
 from .omission import Omission
+from .strictness import NEWEST_STRICT
 
 TURNING_FAILURES = frozenset(
     {
@@ -109,6 +110,12 @@ def bug_phrase(omissions: Iterable[Omission]) -> str:
     kinds = {omission.kind for omission in omissions if omission.is_doubt}
     phrases = (phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
     return " and ".join(dict.fromkeys(phrases))
+
+
+def failing_setting(omissions: Iterable[Omission]) -> str:
+    """The mildest setting under which the doubts that show a bug would be a failure."""
+    is_old = bug_phrase(omission for omission in omissions if not omission.since)
+    return "strict = true" if is_old else NEWEST_STRICT
 
 
 def doubt_text(doubt: Omission) -> str:

@@ -290,13 +290,14 @@ def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project
 def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doubt, kind, bug):
     with_doubt(kind.of("of spill"))
     project(LARGE, CODE, strict=False)
-    ran = quorate("ci", "--no-cache", "--markdown", "m")
+    ran = quorate("ci", "--no-cache", "--markdown", "m", "--junit", "j")
     lines = ran.out.splitlines()
     assert ran.status == 0
-    assert lines[0].startswith(f"passed: but the code {bug}")
+    assert lines[0].startswith(f"warning: the code {bug}")
+    assert "passed" not in lines[0] + Path("m").read_text().splitlines()[0]
     assert "of spill" in lines[1]
     assert lines[-1].startswith(f"The code {bug}")
-    assert "conforms" not in ran.out
+    assert "conforms" not in ran.out + Path("j").read_text()
     assert Path("m").read_text().startswith(f"## Quorate: the code {bug}")
     assert quorate("report", "--no-cache", "--trials", 0).out.startswith(f"The code {bug}")
     page = Path("quorate-report.html").read_text()

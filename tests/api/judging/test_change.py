@@ -404,6 +404,7 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
     assert ran.status == 0
     for text in (ran.out, Path("summary.md").read_text()):
         assert "1 earlier claim now fails" in text.splitlines()[0]
+        assert "passed" not in text.splitlines()[0]
         for part in ("enter(client2)", "Step changed: enter", "gate is no longer checked"):
             assert part in text
     first, _ = json.loads(Path("ci.json").read_text())["since"]["promises"]
