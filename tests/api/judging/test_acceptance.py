@@ -102,6 +102,8 @@ def with_doubt(monkeypatch):
             return replace(job, evidence=replace(job.evidence, omissions=omissions))
 
         monkeypatch.setattr(implementations, "_driven", doubted)
+        # Other tests must not find this result in the cache.
+        monkeypatch.setitem(globals(), "ADAPTER", f"{ADAPTER}DOUBT = {str(doubt)!r}\n")
 
     return add
 
@@ -110,7 +112,7 @@ def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, projec
     with_doubt(replace(OmissionKind.HIDDEN_STATE.of("valve"), since="0.4"))
     for strict, status in [(True, 0), ("0.4", 3)]:
         project(LARGE, CODE, hidden("is_open", "is_used"), strict=strict)
-        ran = quorate("ci", "--no-cache", "--json", "-")
+        ran = quorate("ci", "--json", "-")
         assert ran.status == status
         doubts = json.loads(ran.out)["doubts"]
         assert [doubt["subject"] for doubt in doubts if doubt.get("since") == "0.4"] == ["valve"]
@@ -130,7 +132,7 @@ def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, projec
 def test_an_acceptance_follows_its_line(project, with_doubt, accepted, present, still_open):
     with_doubt(OmissionKind.HIDDEN_STATE.listing(present))
     project(LARGE, CODE, hidden("is_open", "is_used"), *map(hidden, accepted))
-    jobs = api.ci(cache=False).evidence
+    jobs = api.ci().evidence
     doubts = [doubt for job in jobs for doubt in job.stopping_doubts]
     assert [subject for doubt in doubts for subject in doubt.subjects] == still_open
     assert still_open or not any(job.unneeded for job in jobs)
@@ -139,7 +141,7 @@ def test_an_acceptance_follows_its_line(project, with_doubt, accepted, present, 
 def test_the_entry_to_paste_has_no_line_numbers(quorate, project, with_doubt):
     with_doubt(OmissionKind.PENDING_WORK.listing(["task tidy (a.py:3)", "task tidy (a.py:9)"]))
     project(LARGE, CODE)
-    assert 'subjects = ["task tidy (a.py)"]' in quorate("ci", "--no-cache").out
+    assert 'subjects = ["task tidy (a.py)"]' in quorate("ci").out
 
 
 def test_a_doubt_stops_only_a_strict_project(quorate, project):
