@@ -7,7 +7,7 @@ own, and goes on for as long as they fit what the code has shown.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -151,6 +151,14 @@ def retaken(trace: Trace, other: Semantics) -> Trace:
     The result has the trace's claim, unchecked, only if it has all the steps.
     """
     return with_claim(with_rest(_starts(trace, other)[0].run, trace, 0, other), trace)
+
+
+def alongside(trace: Trace, other: Semantics) -> Iterator[Alternative]:
+    """Yield the other design's nearest answer to each step of a trace."""
+    nearest = _starts(trace, other)[0]
+    for step in range(1, len(trace)):
+        nearest = _after([nearest.run], trace, step, other)[0]
+        yield nearest
 
 
 def with_rest(run: Trace, trace: Trace, taken: int, other: Semantics) -> Trace:

@@ -191,7 +191,7 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
             return omitting(result, record.doubts())
         instance = loaded.instance
         trace = loaded.trace
-        correct = None if against is None else _correct_design(loaded, against)
+        correct = None if against is None else correct_design(loaded, against)
         if correct is not None:  # The configuration is the flaw, and the code never gets it.
             mistake = _failing_instance(loaded) or ""
             about = replace(about, flaws=(mistake,), parameters=stored(correct.parameters))
@@ -243,7 +243,7 @@ def _failing_instance(loaded: LoadedTrace) -> str | None:
     return loaded.model.failing_instance(loaded.instance, about.property)
 
 
-def _correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
+def correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
     """The design that the code is to follow, if the trace's configuration is meant to fail.
 
     There is none if that design has the counterexample too, which then shows a limit of it.

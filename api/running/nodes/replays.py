@@ -8,11 +8,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, replay_trace
+from quorate.checkers.code.nodes.deciding_step import DecidingStep, deciding_step
 from quorate.checkers.code.nodes.results import NodeResult
 from quorate.harness.judgement import CodeGrade, ReplayVerdict
 from quorate.harness.nodes.events import NodeSystem
+from quorate.harness.repairs import shows_mistake
 from quorate.harness.replay import IMPLEMENTATION
 from quorate.harness.simulation.session import LINEARIZABLE
+from quorate.language.retries import with_capacity
 from quorate.reports.summaries import NodeVerdict, ReplaySummary
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
@@ -27,7 +30,7 @@ from ...catalog.settings import assignments
 from ...observer import running_user_code
 from ..conform import SECONDS
 from ..instances import CORRECT
-from ..replay import load
+from ..replay import LoadedTrace, correct_design, load
 from ..replay_verdict import ReplayedFile
 from ..saving import SUFFIX
 from .clusters import ClusterPlan, planned
@@ -36,6 +39,7 @@ from .verdict import NodeReport, reported
 
 _STAYING_DOUBTS = OmissionKind.OWN_RANDOMNESS, OmissionKind.CUT_SHORT, OmissionKind.OTHER_MODULE
 """The doubts of a campaign that can also turn the outcome of one trace."""
+_LEAD_FURTHER = "give the trace's instance the cluster's size, and the spec the code's steps"
 
 
 @dataclass(frozen=True)
@@ -147,7 +151,32 @@ def replayed(
         detail = "the code has the flaw switched on"
         reading = ReplayVerdict(CodeGrade.GOOD, "reproduced, as it should be", detail)
         return replace(replay, reading=reading)
+    is_clearing = replay.reading.mark is CodeGrade.GOOD and replay.outcome is not Outcome.REPRODUCED
+    if is_clearing and shows_mistake(header):
+        step = _deciding_step(loaded, against, runs.tester)
+        if not step.is_reached(runs.result.steered[0]):
+            return _uncleared(replay, step.number)
     return replay
+
+
+def _deciding_step(loaded: LoadedTrace, against: str, tester: NodeTester) -> DecidingStep:
+    shown = tester.monitor.ever_reported
+    with running_user_code():
+        correct = correct_design(loaded, against) or loaded.design(frozenset())
+        return with_capacity(
+            correct, lambda: deciding_step(loaded.trace, correct.evaluator(), tester.layout, shown)
+        )
+
+
+def _uncleared(replay: NodeReplay, step: int) -> NodeReplay:
+    """The replay of code that has not come to the step at which the mistake would show."""
+    lack = f"the code was not led to step {step}, where the mistake would show"
+    reading = ReplayVerdict(CodeGrade.OPEN, "not judged", f"{lack}: {replay.reading.detail}")
+    claim = replay.document.required_header().property
+    doubt = replace(
+        OmissionKind.UNCLEARED_TRACE.of(claim, lack), since="0.4", own_remedy=_LEAD_FURTHER
+    )
+    return replace(replay, reading=reading, own_doubts=replay.own_doubts or (doubt,))
 
 
 class _SteeredRuns(NamedTuple):
@@ -168,6 +197,8 @@ def _outcome(document: ItfDocument, report: NodeReport, *, has_all_nodes: bool) 
     if result.failures:
         return _failed(document, report, best.claim, best.led)
     led = f"led {best.led:,} of {counted(best.steps, 'step')}"
+    if best.passed_over:
+        led += f", passing over {len(best.passed_over):,}"
     if best.is_reproduced or (not best.claim and best.led == best.steps):
         detail = f"the code has reached {best.claim}" if best.claim else led
         reading = ReplayVerdict(CodeGrade.GOOD, "reproduced", detail)

@@ -117,6 +117,10 @@ class SteeredTrace:
     """True if the trace's own claim was broken in the code's state, or its witness reached."""
     obstacle: str = ""
     """The first step that the code has not followed, and the way in which its state differs."""
+    has_faced_obstacle: bool = False
+    """False if that step could not be put to the code, as when no such message was there."""
+    passed_over: tuple[int, ...] = ()
+    """The steps among those `led` that the code has within others, or with other numbers."""
 
     @property
     def has_steered(self) -> bool:

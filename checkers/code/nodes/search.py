@@ -50,6 +50,8 @@ class Guide:
         self.waypoints = waypoints_of(trace, tester.layout)
         self.best = SteeredTrace(name, trace.meta.property, len(trace.labels), led=0, attempts=0)
         self._furthest: Attempt | None = None
+        self._attempts: list[tuple[Attempt, Progress, bool]] = []
+        self._never_followed = {waypoint.number for waypoint in self.waypoints}
 
     def next_attempt(self, random: Random) -> Attempt:
         """A new attempt, or more often the best one with other choices at its obstacle."""
@@ -58,15 +60,38 @@ class Guide:
         return Attempt(random.randrange(_SEEDS))
 
     def note(self, attempt: Attempt, progress: Progress, *, is_reproduced: bool) -> None:
-        """Count an attempt."""
-        led, obstacle = progress
-        best = self.best
-        if led == len(self.waypoints) < best.steps:
-            obstacle = f"step {led + 1} needs a node that the cluster lacks"
-        if (is_reproduced, led) >= (best.is_reproduced, best.led):
-            best = replace(best, led=led, obstacle=obstacle, is_reproduced=is_reproduced)
-            self._furthest = attempt
-        self.best = replace(best, attempts=best.attempts + 1)
+        """Count an attempt. A step that it has followed is no longer passed over in any."""
+        self._attempts.append((attempt, progress, is_reproduced))
+        self._never_followed.intersection_update(progress)
+        self.best = replace(self.best, led=0, is_reproduced=False, attempts=len(self._attempts))
+        for tried, obstacles, has_reproduced in self._attempts:
+            steered = replace(self._steered(obstacles), is_reproduced=has_reproduced)
+            if (has_reproduced, steered.led) >= (self.best.is_reproduced, self.best.led):
+                self.best = steered
+                self._furthest = tried
+
+    def _steered(self, progress: Progress) -> SteeredTrace:
+        """Find the first obstacle that the code has not overcome, or that an attempt avoided."""
+        passed_over = []
+        led = len(self.waypoints)
+        reason = (
+            f"step {led + 1} needs a node that the cluster lacks" if led < self.best.steps else ""
+        )
+        is_faced = False
+        for number, obstacle in sorted(progress.items()):
+            if not (obstacle.is_overcome and number in self._never_followed):
+                led = number - 1
+                reason = f"step {number}, {self.waypoints[led].label.action}: {obstacle.reason}"
+                is_faced = obstacle.is_faced
+                break
+            passed_over.append(number)
+        return replace(
+            self.best,
+            led=led,
+            obstacle=reason,
+            has_faced_obstacle=is_faced,
+            passed_over=tuple(passed_over),
+        )
 
 
 class NodeSearch:

@@ -21,6 +21,7 @@ from quorate.harness.nodes.timing import undisturbed_steps
 from quorate.harness.simulation.steps import CrashPoint
 from quorate.language.base.kinds import Kind
 from quorate.traces.formatting import show_briefly
+from quorate.traces.partial_states import Named
 
 from .tester import NodeTester
 from .waypoints import Likeness, Waypoint, reordered
@@ -29,13 +30,22 @@ _MOST_STEPS = 300  # for one step of the trace
 _LONGEST_WAIT = 6  # typical time-outs
 _ROUNDS = 4
 _WRITES = (0, 0, 1, 1, 1, 1, 2, 100)  # before a crash inside an event; the last stands for all
+FAULTS = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 
 
-class Progress(NamedTuple):
-    """The code was `led` through so many steps of a trace, up to an `obstacle`."""
+class Obstacle(NamedTuple):
+    """The way in which the code has not followed a step.
 
-    led: int
-    obstacle: str
+    It `is_faced` if the code got the step's event, and `is_overcome` if it can go on regardless.
+    """
+
+    reason: str
+    is_faced: bool = False
+    is_overcome: bool = False
+
+
+Progress = Mapping[int, Obstacle]
+"""The steps of a trace that the code has not followed, by their numbers."""
 
 
 @dataclass(frozen=True)
@@ -80,7 +90,7 @@ class Steering:
             self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
         for host in self._run.nodes:
             self._likeness.discount(self._tester.monitor.share(host))
-        obstacles: dict[int, str] = {}
+        obstacles: dict[int, Obstacle] = {}
         history = self._run.history
         attempt = self._attempt
         breaks_connections = self._run.options.connections and self._random.random() < 0.5
@@ -92,13 +102,54 @@ class Steering:
             later = waypoints[waypoint.number :]
             if breaks_connections and waypoint.label.kind is not Kind.DELIVER:
                 self._break_connections(waypoint, later)
-            obstacles[waypoint.number] = self._reach(waypoint, self._last_audience(waypoint, later))
+            before = self._tester.monitor.share(waypoint.host)
+            if reason := self._reach(waypoint, self._last_audience(waypoint, later)):
+                obstacles[waypoint.number] = self._obstacle(waypoint, reason, before, start)
+            elif self._is_visible(waypoint) and waypoint.label.kind not in FAULTS:
+                for number, obstacle in obstacles.items():
+                    if self._has_caught_up(waypoints[number - 1], waypoint):
+                        obstacles[number] = obstacle._replace(is_overcome=True)
             self._spans[waypoint.number] = range(start, len(history))
-        for led, waypoint in enumerate(waypoints):
-            obstacle = obstacles.get(waypoint.number, f"{self._run.violated} has failed before")
-            if obstacle:
-                return Progress(led, f"step {waypoint.number}, {waypoint.label.action}: {obstacle}")
-        return Progress(len(waypoints), "")
+        untried = (step.number for step in waypoints if step.number not in self._spans)
+        return obstacles | dict.fromkeys(
+            untried, Obstacle(f"{self._run.violated} has failed before")
+        )
+
+    def _obstacle(self, waypoint: Waypoint, reason: str, before: Named, start: int) -> Obstacle:
+        """Describe a step that was tried in vain, from the position `start` of the history on."""
+        if waypoint.label.kind in FAULTS:
+            return Obstacle(reason)
+        if self._only_counts_otherwise(waypoint, before):
+            return Obstacle(reason, is_faced=True, is_overcome=True)
+        if waypoint.label.kind is not Kind.DELIVER:
+            return Obstacle(reason, is_faced=True)
+        if waypoint.peer == waypoint.host:  # Most code handles such a message without sending it.
+            return Obstacle(reason, is_faced=True, is_overcome=not self._is_visible(waypoint))
+        events = (recorded.event for recorded in self._run.history[start:])
+        receivers = {event.node for event in events if event.kind is EventKind.DELIVER}
+        return Obstacle(reason, is_faced=waypoint.host in receivers)
+
+    def _only_counts_otherwise(self, waypoint: Waypoint, before: Named) -> bool:
+        """True if the code has taken a step, but with larger numbers, as ballots often are."""
+        likeness = self._likeness
+        now = self._tester.monitor.share(waypoint.host)
+        ahead = list(likeness.ahead(waypoint, before, now))
+        if not ahead or likeness.unmet(waypoint, before, now):
+            return False
+        return all(map(likeness.is_renumbered, ahead))
+
+    def _has_caught_up(self, missed: Waypoint, followed: Waypoint) -> bool:
+        """True if the step that was just followed shows that the code did without another."""
+        if missed.label.kind in FAULTS:
+            return False
+        if not self._is_visible(missed):
+            return followed.host == missed.host or followed.sent_in == missed.number
+        if followed.host != missed.host:
+            return False
+        now = self._tester.monitor.share(missed.host)
+        earlier = {name: old for name, (old, _) in missed.changes.items() if name in now}
+        # If the trace has undone a change since then, the code may never have made it.
+        return all(now[name] == followed.state[name] != old for name, old in earlier.items())
 
     def _reordered(self, waypoints: Sequence[Waypoint]) -> Sequence[Waypoint]:
         if NetworkGuarantee.BOUNDED_DELAY in self._run.needs:
@@ -173,7 +224,7 @@ class Steering:
         def has_followed() -> bool:
             return is_visible and not unmet()
 
-        if kind in (Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL):
+        if kind in FAULTS:
             return self._fault(waypoint)
         if has_followed() and kind is not Kind.DELIVER:
             return ""

@@ -78,8 +78,8 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         involved += [layout.host_of[node] for node in nodes]
         others = (other for other in involved if other != host)
         peer = named.get(_bare(event.source or "")) or (found[sending - 1].host if sending else "")
-        before = _share(trace.named(at), layout.hosts[host])
-        after = _share(trace.named(at + 1), layout.hosts[host])
+        before = share_of(trace.named(at), layout.hosts[host])
+        after = share_of(trace.named(at + 1), layout.hosts[host])
         waypoint = Waypoint(
             number=at + 1,
             label=replace(label, kind=layout.kind_of(label)),
@@ -148,7 +148,8 @@ def requests_earlier(waypoints: Sequence[Waypoint]) -> list[Waypoint]:
     return order
 
 
-def _share(state: Named, nodes: tuple[Node, ...]) -> Named:
+def share_of(state: Named, nodes: tuple[Node, ...]) -> Named:
+    """The part of a state that belongs to the nodes of one host."""
     return {name: _entry(value, nodes) for name, value in state.items()}
 
 
@@ -180,6 +181,8 @@ class Likeness:
     _offsets: dict[str, int | None] = field(default_factory=dict)
     """The distance of the code's numbers from the spec's, where they count in the same way."""
     _initial_entries: set[Value] = field(default_factory=set)
+    _numbers: dict[str, set[tuple[int, int]]] = field(default_factory=dict)
+    """For each variable, the spec's numbers with those that the code had in their place."""
 
     def discount(self, initial: Named) -> None:
         """Leave out of all lengths the entries that a node starts with, such as a configuration."""
@@ -193,6 +196,15 @@ class Likeness:
             was = self._distance(old, before.get(name))
             offset = self._distance(new, now.get(name))
             self._offsets.setdefault(name, offset if offset == was else None)
+        for name, number in now.items():
+            if type(number) is type(waypoint.state.get(name)) is int:
+                self._numbers.setdefault(name, set()).add((waypoint.state[name], number))
+
+    def is_renumbered(self, name: str) -> bool:
+        """True if the code's numbers in a variable have so far compared as the spec's do."""
+        pairs = sorted(self._numbers.get(name, ()))
+        rises = (low[0] < high[0] and low[1] < high[1] for low, high in pairwise(pairs))
+        return bool(pairs) and all(rises)
 
     def ahead(self, waypoint: Waypoint, before: Named, now: Named) -> Iterator[str]:
         """The variables that have done more than the spec's, as after an election too many."""

@@ -124,6 +124,11 @@ class ClaimMonitor:
         return self._cluster.shares[host].values
 
     @property
+    def ever_reported(self) -> frozenset[str]:
+        """The variables that some node has reported in some run."""
+        return frozenset(self._cluster.ever_reported)
+
+    @property
     def reached_now(self) -> set[str]:
         """The witnesses that this run has reached, among the `wanted` and the new ones."""
         return self._tracker.reached_now
