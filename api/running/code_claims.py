@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from quorate.checkers.code.judge.claims import ClaimTruth, truths
 from quorate.harness.judgement import has_mistake
 from quorate.harness.lockstep.derived import ShownStep, shown_steps, truth_by_history
 from quorate.harness.nodes.options import NodeOptions
@@ -18,8 +19,8 @@ from quorate.language.values.labels import Trap
 from quorate.reports.findings import code_violates
 from quorate.reports.json_objects import Json
 from quorate.support.plurals import counted
-from quorate.traces.differences import changed_values, state_differences, visible_variables
-from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.differences import state_differences, visible_variables
+from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace
 
 from ..catalog.model import Model
@@ -188,33 +189,18 @@ def _judged(
         return ClaimsInCode()
     states = [run[place] for place in places]
     expected = trace.named(places[-1])
-    changed = changed_values(expected, shown)
     visible = visible_variables(expected, shown)
     hides = len(visible) < len(expected)
     by_history = truth_by_history(instance, history, semantics.safety) if hides else {}
     broken: list[ClaimBrokenByCode] = []
     holding: list[str] = []
     unjudged: dict[str, tuple[str, ...]] = {}
-    for name, kind in semantics.safety.items():
-        span = 2 if kind.of_steps else 1
-        if len(states) < span:
-            continue
-        try:
-            if name in by_history:
-                holds = by_history[name]
-                read = frozenset[str]()
-            else:
-                holds, read = semantics.claim_with(name, states[-span:], changed)
-        except Exception:  # noqa: BLE001 - the code's values need not fit the spec's types
-            unjudged[name] = ()
-            continue
-        if any(changed.get(variable) is IGNORE for variable in read):
-            unjudged[name] = ()
-            continue
-        hidden = tuple(sorted(read - visible))
-        if not holds:
+    for truth in truths(semantics, semantics.safety, states, shown):
+        derived = by_history.get(truth.name)
+        name, holds, hidden = truth if derived is None else ClaimTruth(truth.name, derived)
+        if holds is False:
             broken.append(ClaimBrokenByCode(name, model.meaning_of(name), hidden))
-        if hidden:
+        if hidden or holds is None:
             unjudged[name] = hidden
         elif holds:
             holding.append(name)

@@ -436,12 +436,7 @@ class Conformance:
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
         for guard in self.guards:
-            if guard.verdict is GuardVerdict.UNDECIDED:
-                yield OmissionKind.UNTESTED_GUARD.of(f"`{guard.name}`", guard.because, guard.place)
-            elif guard.verdict is GuardVerdict.UNTRIED:
-                yield OmissionKind.UNTESTED_WORK.of(f"the guard `{guard.name}`")
-            elif guard.verdict is GuardVerdict.ASSUMED:
-                yield OmissionKind.ASSUMED_GUARD.of(f"`{guard.name}`")
+            yield from guard.omissions()
 
     def _undecided(self) -> Iterator[Omission]:
         """A doubt for each reason for which steps have no verdict."""

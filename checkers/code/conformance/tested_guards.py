@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from quorate.support.omissions import SourceLine
+from quorate.support.omissions import Omission, OmissionKind, SourceLine
 from quorate.support.plurals import counted
 
 
@@ -16,12 +16,14 @@ class GuardVerdict(Enum):
     MISSING: the code goes on, and a claim breaks in its state. UNDECIDED: that is not known.
     HARMLESS: it goes on, but no claim breaks. KEPT: it refuses. UNTRIED: no time was left
     to ask it. ASSUMED: it was not to be asked. WAITING: that would take a message that nobody sent.
+    PLAYED: the adapter refuses in its place.
     """
 
     MISSING = "missing"
     UNDECIDED = "undecided"
     HARMLESS = "harmless"
     KEPT = "kept"
+    PLAYED = "played"
     UNTRIED = "untried"
     ASSUMED = "assumed"
     WAITING = "waiting"
@@ -29,7 +31,7 @@ class GuardVerdict(Enum):
     @property
     def is_of_world(self) -> bool:
         """True if the guard is not up to the code."""
-        return self in (GuardVerdict.ASSUMED, GuardVerdict.WAITING)
+        return self in (GuardVerdict.PLAYED, GuardVerdict.ASSUMED, GuardVerdict.WAITING)
 
 
 @dataclass(frozen=True)
@@ -38,6 +40,7 @@ class TestedGuard:
 
     An assumption about all guards of an action has no `condition`. `refusals` counts the steps that
     the code refused, and `because` is the reason for an assumption or for the lack of a verdict.
+    `since` is that of its doubt. A played guard has none if the adapter declares it.
     """
 
     __test__ = False
@@ -49,6 +52,7 @@ class TestedGuard:
     place: SourceLine | None = None
     refusals: int = 0
     because: str = ""
+    since: str = ""
 
     @property
     def name(self) -> str:
@@ -67,10 +71,26 @@ class TestedGuard:
                 return "the code takes the step without it, but no claim breaks in its state"
             case GuardVerdict.KEPT:
                 return f"the code refused the step {counted(self.refusals, 'time')}"
+            case GuardVerdict.PLAYED:
+                return "played by the adapter, which refuses the step without asking the code"
             case GuardVerdict.UNTRIED:
                 return "no time was left to ask the code"
             case GuardVerdict.ASSUMED | GuardVerdict.WAITING:
                 return ": ".join(filter(None, ("assumed, and not tested", self.because)))
+
+    def omissions(self) -> Iterator[Omission]:
+        """The doubt or the assumption that the verdict leaves, if any."""
+        doubt = OmissionKind.UNTESTED_GUARD.of(f"`{self.name}`", self.because, self.place)
+        match self.verdict:
+            case GuardVerdict.UNDECIDED:
+                yield replace(doubt, since=self.since)
+            case GuardVerdict.PLAYED if self.since:
+                remedy = "let the code refuse the step, or list the guard in `trusted`"
+                yield replace(doubt, since=self.since, own_remedy=remedy)
+            case GuardVerdict.UNTRIED:
+                yield OmissionKind.UNTESTED_WORK.of(f"the guard `{self.name}`")
+            case GuardVerdict.ASSUMED | GuardVerdict.PLAYED:
+                yield OmissionKind.ASSUMED_GUARD.of(f"`{self.name}`")
 
 
 def combined(guards: Iterable[TestedGuard]) -> tuple[TestedGuard, ...]:
@@ -79,6 +99,6 @@ def combined(guards: Iterable[TestedGuard]) -> tuple[TestedGuard, ...]:
     found: dict[str, TestedGuard] = {}
     for guard in guards:
         known = found.get(guard.name, replace(guard, refusals=0))
-        worse = min(known, guard, key=lambda each: order.index(each.verdict))
+        worse = min(known, guard, key=lambda each: (order.index(each.verdict), each.since))
         found[guard.name] = replace(worse, refusals=known.refusals + guard.refusals)
     return tuple(found.values())

@@ -254,7 +254,7 @@ def test_a_stage_without_time_had_something_to_try_and_has_tried_nothing(
     quorate, till, monkeypatch
 ):
     till(RIGHT)
-    monkeypatch.setattr(guards, "run_with_timeouts", lambda *_, **__: StopReason.LATE)
+    monkeypatch.setattr(guards.GuardTester, "_drive", lambda *_, **__: StopReason.LATE)
     found = conform(quorate, *AMPLE, "--stages", "guards")
     assert found["reasons"] == ["time ran out before anything was tried"]
     assert found["tried"] == "nothing was tried"

@@ -1,5 +1,6 @@
-"""The stage `guards`: asks the code for steps that the spec forbids, and judges what comes of it.
+"""The stage `guards`: asks the code for steps that the spec forbids.
 
-`rule.py` says which guards are up to the code, `graph.py` has the spec's steps without them,
-`asking.py` takes one step on the code, and `tester.py` decides which steps to take.
+`rule.py` says which guards are up to the code, and `graph.py` has the spec's steps without them.
+`proposals.py` chooses the runs, `asking.py` takes them and has each step judged, and `record.py`
+gives the verdicts. `tester.py` does all that within the time.
 """

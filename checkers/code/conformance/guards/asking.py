@@ -1,300 +1,202 @@
-"""Asks the code for steps, which the spec may forbid, and reads what has come of each."""
+"""Takes proposed runs on the code. Each step goes to the judge, and then into the record."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Sequence
+from contextlib import closing, suppress
+from dataclasses import replace
+from functools import partial
+from itertools import count
 
-from quorate.harness.adapter import Adapter, Control
+from quorate.harness.adapter import Control
 from quorate.harness.lockstep.derived import ShownStep, truth_by_history
-from quorate.harness.lockstep.session_run import UNAIMED, InlineExecutor, ReplayStopped, SessionRun
-from quorate.harness.lockstep.setup import with_strings
-from quorate.language.base.kinds import TrapKind
-from quorate.language.guards import Guard
-from quorate.language.instance import Instance
-from quorate.language.values.core import Value
+from quorate.harness.lockstep.session_run import ReplayStopped
 from quorate.support.errors import UsageError
-from quorate.traces.differences import changed_values, state_differences, visible_variables
-from quorate.traces.partial_states import IGNORE, Named
-from quorate.traces.trace import Outcome, stored
+from quorate.support.shrinking import shrink
+from quorate.traces.differences import visible_variables
+from quorate.traces.formatting import step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome
 
-from ...judge.messages import only_lacks
-from .graph import ASSERTION, BrokenClaim, Edge, Observation, Reaction, UnguardedGraph
+from ...judge.reactions import Reaction, StepJudge, StepJudgement
+from ..runner.lockstep import REFUSALS, Runner
+from .graph import Edge, GivenUp, guards_of
+from .record import GuardRecord
 
-_REFUSED = Observation(Reaction.REFUSED)
-
-
-class GivenUp(Exception):
-    """The time or the steps of a driver are used up."""
-
-
-@dataclass
-class StepCount:
-    """The steps that the code has been asked for, and the `most` that it may be."""
-
-    most: int
-    steps: int = 0
+_SHRINKING = 100  # shorter runs that are tried for a finding
 
 
 class GuardDriver:
-    """A `WalkDriver` whose walks are functions of itself. It keeps a session while that is sound.
+    """Keeps a session of its runner while one run continues another.
 
-    `path` has the steps that the session has taken, and `asked` the one that it is taking.
-    `aftereffects` has the guards whose refused steps were followed by a false invariant.
+    `asked` has all steps of the session, also refused ones, each with its judgement.
     """
 
-    def __init__(
-        self,
-        graph: UnguardedGraph,
-        instance: Instance,
-        adapter: Adapter,
-        flaws: tuple[str, ...],
-        patience: float,
-        done: StepCount,
-    ) -> None:
-        self.calls = InlineExecutor()
-        self.given_up = False
-        self.done = done
-        self.steps = 0
-        self.path: list[Edge] = []
-        self.asked: Edge | None = None
-        self.visible: set[str] = set()
-        self.aftereffects: dict[Guard, str] = {}
-        self._graph = graph
-        self._instance = instance
-        self._adapter = adapter
-        self._flaws = flaws
-        self._patience = patience
-        self._start = -1
-        self._refused: set[Guard] = set()
-        self._has_refused = False
-        self._run: SessionRun | None = None
+    def __init__(self, record: GuardRecord, runner: Runner) -> None:
+        self.asked: list[Edge] = []
+        self._record = record
+        self._graph = record.graph
+        self._runner = runner
+        self._path: list[Edge] = []  # the graph's edges for the steps that were taken
+        self._state: int | None = None  # None if the session cannot go on
 
-    def __call__(self, walks: Iterable[Callable[[GuardDriver], None]]) -> None:
-        """Do the work."""
+    def take_all(self, runs: Iterable[Sequence[Edge]]) -> None:
+        """Take runs. An empty one ends the session."""
         self._graph.tick = self._tick
-        try:
-            with suppress(GivenUp):
-                for walk in walks:
-                    walk(self)
-        finally:
-            self.close()
+        with closing(self), suppress(GivenUp):
+            for run in runs:
+                self._tick()
+                if run:
+                    self._take(run)
+                else:
+                    self.close()
 
     def _tick(self) -> None:
-        self.calls.number += 1  # This time is not that of a call which hangs.
-        if self.given_up:
+        self._runner.calls.number += 1  # This time is not that of a call which hangs.
+        if self._runner.given_up:
             raise GivenUp
 
     def close(self) -> None:
         """End the session."""
-        run = self._run
-        self._run = None
-        self.path = []
-        if run is not None:
-            with suppress(UsageError):
-                run.close()
+        self._state = None
+        with suppress(UsageError):
+            self._runner.end()
 
-    def follow(self, start: int, edges: Sequence[Edge]) -> Edge | None:
-        """Take the code along a run. Return the edge at which it leaves the run, if it does.
-
-        Raises ReplayStopped if no session starts.
-        """
-        if self._run is None or start != self._start or self.path != edges[: len(self.path)]:
-            self._begin(start)
-        for edge in edges[len(self.path) :]:
-            expected = edge.end
-            seen = self.ask(edge)
-            if seen.target != expected or self._run is None:
-                return edge
-        return None
-
-    def _begin(self, start: int) -> None:
-        self.close()
-        self._start = start
-        self._refused = set()
-        self._has_refused = False
-        instance = self._instance
-        run = SessionRun(
-            adapter=self._adapter,
-            variables=tuple(self._graph.semantics.variables),
-            calls=self.calls,
-            patience=self._patience,
-            processes=instance.processes,
-            texts=with_strings(instance.ir),
-            semantics=instance.reference(),
-        )
-        self._run = run
-        run.start(stored(instance.parameters), self._flaws, self._graph.for_adapter(start))
-
-    def ask(self, edge: Edge) -> Observation:
-        """Ask for a step out of the session's state, and note the reaction in the edge.
+    def _take(self, run: Sequence[Edge]) -> None:
+        """Take a run, and note what comes of its last step.
 
         A refusal may leave a trace that no state shows, as in a counter of the adapter. So a
-        surprise after one counts only if a new session has it too.
+        surprise after one is a finding only if a new session has it too.
         """
-        path = list(self.path)
-        seen, is_sound = self._observed(edge)
-        is_expected = seen is _REFUSED if edge.dropped else seen.target == edge.target
-        if self._has_refused and (seen.reaction is Reaction.FAILED or not is_expected):
-            refused = self._refused
+        failure = self._follow(run)
+        first = self.asked
+        has_refused = any(step.reaction is Reaction.REFUSED for step in first[:-1])
+        if has_refused and (failure or first[-1].is_surprising):
             self.close()
-            with suppress(ReplayStopped, UsageError):
-                if self.follow(self._start, path) is None:
-                    again = self.ask(edge)
-                    if again.broken is None:
-                        self._note_aftereffect(refused, seen.broken)
-                    return again
-            seen = Observation(Reaction.FAILED, because="the steps before it do not repeat")
-            is_sound = False
-        if not self._graph.is_of_design(edge):
-            edge.seen = seen
-        if seen.reaction is Reaction.REFUSED:
-            self._refused |= edge.dropped
-            self._has_refused = True
+            failure = self._follow(run)
+            if not (failure or self.asked[-1].is_surprising):
+                self._record.note_aftereffect(first)
+        if failure:
+            self._record.note_failure(run, failure)
         else:
-            self.path.append(edge)
-        if not is_sound:
-            self.close()
+            self._record.note_reaction(run, self.asked[-1], self._runner.session.evidence)
+        if self.asked and self.asked[-1].violation:
+            self._conclude(self.asked)
+
+    def _follow(self, run: Sequence[Edge]) -> str:
+        """Ask for the steps of a run. Return the reason if the code does not come to the last."""
+        at = len(self._path)
+        goes_on = self._path == run[:-1][:at] and self._state == run[at].source
+        if not goes_on and (failure := self._begin(run[0].source)):
+            return failure
+        for edge in run[len(self._path) :]:
+            if self._state != edge.source:
+                return f"on the way there, it differs at {step_text(self.asked[-1].label)}"
+            self._ask(edge)
+        return ""
+
+    def _conclude(self, run: list[Edge]) -> None:
+        """Make a finding of a run that ends in a violation, and shrink it."""
+        if why := self._record.objection(run):
+            self._record.leave_undecided(run, why)
+            return
+        attempts = count()
+
+        def tried(steps: tuple[Edge, ...]) -> tuple[Edge, ...] | None:
+            if next(attempts) > _SHRINKING or not self._repeats(run, steps):
+                return None
+            self._record.violations[run[-1].violation, frozenset(guards_of(run))] = self.asked
+            return tuple(self.asked)
+
+        if again := tried(tuple(run)):
+            shrink(again, tried)
+        else:
+            self._record.leave_undecided(run, f"{run[-1].violation} broke in only one of two runs")
+
+    def _repeats(self, run: list[Edge], steps: Iterable[Edge]) -> bool:
+        """True if some steps of a run break its claim in a new session, and drop no other guard."""
+        guards = set(guards_of(run))
+        self._begin(run[0].source)
+        for step in steps:
+            edge = None if self._state is None else self._graph.like(step, self._state)
+            if edge is None or not edge.dropped <= guards:
+                return False
+            if self._graph.is_unsent([*self._path, edge], self._record.visible):
+                return False
+            if not self._ask(edge).has_moved:
+                return False
+            if self.asked[-1].violation == run[-1].violation:
+                return not self._record.objection(self.asked)
+        return False
+
+    def _begin(self, start: int) -> str:
+        """Start a session. Return the reason if that fails."""
+        self.close()
+        self.asked = []
+        self._path = []
+        try:
+            self._runner.start(self._graph.for_adapter(start))
+        except (ReplayStopped, UsageError) as error:
+            return f"the session does not start: {error}"
+        self._state = start
+        return ""
+
+    def _ask(self, edge: Edge) -> StepJudgement:
+        """Ask for a step out of the session's state. No step reaches the code in another way."""
+        self._tick()
+        self.asked.append(step := replace(edge, seen=None))
+        try:
+            step.seen = seen = self._judged(edge)
+        except (ReplayStopped, UsageError) as error:
+            step.seen = seen = StepJudgement(Reaction.FAILED, because=str(error))
+        can_go_on = seen.can_go_on and seen.broken is None
+        self._state = step.end = self._graph.number(seen.values) if can_go_on else None
+        self._record.note_step(self.asked)
+        self._tick()
+        if seen.has_moved:
+            self._path.append(edge)
         return seen
 
-    def _note_aftereffect(self, refused: set[Guard], broken: BrokenClaim | None) -> None:
-        """Code that queues a request takes two steps at once, so claims on steps do not count."""
-        if broken is None or broken.hidden or broken.raises or broken.name == ASSERTION:
-            return
-        if not self._graph.semantics.safety[broken.name].of_steps:
-            self.aftereffects |= dict.fromkeys(refused, broken.name)
-
-    def _observed(self, edge: Edge) -> tuple[Observation, bool]:
-        self._tick()
-        self.done.steps += 1
-        self.steps += 1
-        self.asked = edge
-        try:
-            observed = self._reaction(edge)
-        except (ReplayStopped, UsageError) as error:
-            observed = Observation(Reaction.FAILED, because=str(error)), False
-        self._tick()
-        self.asked = None
-        return observed
-
-    def _reaction(self, edge: Edge) -> tuple[Observation, bool]:
-        """The reaction, and True if the session can go on from the state that it names."""
+    def _judged(self, edge: Edge) -> StepJudgement:
         graph = self._graph
-        run = self._run
-        assert run is not None
+        judge = self._judge_of(edge)
         ends = edge.source, edge.source if edge.target is None else edge.target
-        before, after = map(graph.named, ends)
-        refusal = None
-        try:
-            run.take(graph.forms.label(edge.label), *map(graph.for_adapter, ends))
-        except ReplayStopped as stopped:
-            if stopped.outcome not in (Outcome.STEP_REFUSED, Outcome.RAISED):
-                raise
-            refusal = stopped
-        if refusal is not None and refusal.partly:
-            return _REFUSED, False
-        shown = run.project()
-        self.visible = visible_variables(after, shown)
-        is_as_planned = edge.target is not None and not state_differences(after, shown)
-        if is_as_planned and refusal is None and not edge.dropped:
-            return self._taken(edge, shown), True
-        if not state_differences(before, shown):
-            if is_as_planned and refusal is None and edge.target != edge.source:
-                return replace(self._taken(edge, shown), reaction=Reaction.UNSEEN), True
-            return _REFUSED, refusal is None or refusal.outcome is Outcome.STEP_REFUSED
-        if edge.dropped and self._is_excused(edge, shown):
-            return _REFUSED, False
-        seen = self._taken(edge, shown) if is_as_planned else self._elsewhere(edge, shown)
-        return seen, seen.target is not None
+        label = graph.forms.label(edge.label)
+        before, after = map(graph.for_adapter, ends)
+        stopped, shown = self._runner.ask(label, before, after, forbidden=bool(edge.dropped))
+        if stopped and (stopped.partly or stopped.outcome not in REFUSALS):
+            reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
+            return judge.broken_off(reaction, shown, stopped.reason)
+        self._record.visible = visible_variables(graph.named(ends[1]), shown)
+        seen = judge.judge(shown, has_refused=stopped is not None)
+        if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
+            return replace(seen, can_go_on=False)
+        return seen
 
-    def _is_excused(self, edge: Edge, shown: Named) -> bool:
-        """True if the code has only discarded a message, or taken an allowed step instead."""
+    def _judge_of(self, edge: Edge) -> StepJudge:
         graph = self._graph
-        before = graph.named(edge.source)
-        awaited = graph.rule.network.receipt(edge.label.action).variables
-        network = (graph.rule.network.variables | awaited) & shown.keys()
-        others = {name: value for name, value in shown.items() if name not in network}
-        has_no_new = all(only_lacks(before[name], shown[name], ()) for name in network)
-        if has_no_new and not state_differences(before, others):
-            return edge.target is None or bool(state_differences(graph.named(edge.target), shown))
-        allowed = (other for other in graph.edges(edge.source) if not other.dropped)
-        alike = [x for x in allowed if x.label.kind is edge.label.kind in UNAIMED]
-        targets = (other.target for other in (*alike, *graph.alternatives(edge)))
-        return any(not state_differences(graph.named(x), shown) for x in targets if x is not None)
-
-    def _taken(self, edge: Edge, shown: Named) -> Observation:
-        """The observation of code that is where the spec would be."""
-        graph = self._graph
-        assert edge.target is not None
-        names = [] if graph.is_of_design(edge) else graph.false_claims(edge.source, edge.target)
-        broken = self._broken(edge, names, edge.target, {}, shown)
-        return Observation(Reaction.TAKEN, edge.target, graph.states[edge.target], broken)
-
-    def _elsewhere(self, edge: Edge, shown: Named) -> Observation:
-        """The observation of code in a state of its own. Hidden variables are as in the spec."""
-        graph = self._graph
-        semantics = graph.semantics
-        like = edge.source if edge.target is None else edge.target
-        named = graph.named(like)
-        changed = changed_values(named, shown)
-        if any(value is IGNORE for value in changed.values()):
-            return Observation(
-                Reaction.FAILED, because="the adapter shows only a part of its state"
-            )
-        names = graph.claims
-        if self._adapter.control is Control.SCHEDULED:  # Time may have brought further steps.
-            names = [name for name in names if not semantics.safety[name].of_steps]
-        broken = self._broken(edge, names, like, changed, shown)
-        if broken is None and edge.trap is TrapKind.ASSERT and graph.has_assertions:
-            broken = BrokenClaim(ASSERTION)
-        state = semantics.assigned(graph.states[like], changed)
-        if state is not None:
-            return Observation(Reaction.TAKEN, graph.number(state), state, broken)
-        values = tuple({**named, **changed}.values())
-        if broken is not None or edge.trap is TrapKind.BOUND:
-            return Observation(Reaction.TAKEN, None, values, broken)
-        return Observation(
-            Reaction.FAILED, because="the code's state does not fit the spec's types"
+        network = graph.rule.network
+        return StepJudge(
+            semantics=graph.semantics,
+            before=graph.states[edge.source],
+            after=None if edge.target is None else graph.states[edge.target],
+            trap=graph.trap_of(edge),
+            is_forbidden=bool(edge.dropped),
+            claims=graph.rule.counting(graph.claims, guards_of([*self._path, edge])),
+            false_after=graph.false_claims(edge),
+            messages=network.variables | network.receipt(edge.label.action).variables,
+            instead=partial(graph.states_instead, edge),
+            decide=partial(self._holds_in_code, edge),
+            may_run_on=self._runner.setup.adapter.control is Control.SCHEDULED,
         )
 
-    def _broken(
-        self, edge: Edge, names: Sequence[str], like: int, changed: dict[str, Value], shown: Named
-    ) -> BrokenClaim | None:
-        """A false claim among some, in a state with `changed` values. A certain one comes first."""
-        found = list(self._false(edge, names, like, changed, shown))
-        return min(found, key=lambda claim: (claim.raises, len(claim.hidden)), default=None)
-
-    def _false(
-        self, edge: Edge, names: Sequence[str], like: int, changed: dict[str, Value], shown: Named
-    ) -> Iterator[BrokenClaim]:
-        graph = self._graph
-        semantics = graph.semantics
-        dropped = (guard for step in (*self.path, edge) for guard in step.dropped)
-        for name in graph.rule.counting(names, dropped):
-            numbers = [edge.source, like] if semantics.safety[name].of_steps else [like]
-            try:
-                holds, read = semantics.claim_with(
-                    name, [graph.states[x] for x in numbers], changed
-                )
-            except Exception:  # noqa: BLE001 - the code's values need not fit the spec's types
-                yield BrokenClaim(name, raises=True)
-                continue
-            if holds:
-                continue
-            hidden = tuple(sorted(read - self.visible))
-            is_false = self._is_false_of_code(name, edge, shown) if hidden else True
-            if is_false is not False:
-                yield BrokenClaim(name, () if is_false else hidden)
-
-    def _is_false_of_code(self, name: str, edge: Edge, shown: Named) -> bool | None:
-        """Judge a claim that reads hidden variables, by the session or by the code's history."""
-        assert self._run is not None
-        if (violates := self._run.violates(name)) is not None:
-            return violates
-        steps = [*self.path, edge]
+    def _holds_in_code(self, edge: Edge, name: str, shown: Named) -> bool | None:
+        """Decide a claim that reads hidden variables, by the session or by the code's history."""
+        if (violates := self._runner.session.violates(name)) is not None:
+            return not violates
+        steps = [*self._path, edge]
         labels = [None, *(step.label for step in steps)]
         earlier = (self._graph.named(step.source) for step in steps)
-        states = [*({key: state[key] for key in self.visible} for state in earlier), shown]
-        holds = truth_by_history(self._instance, map(ShownStep, labels, states), [name]).get(name)
-        return None if holds is None else not holds
+        states = [*({key: state[key] for key in self._record.visible} for state in earlier), shown]
+        history = map(ShownStep, labels, states)
+        return truth_by_history(self._graph.rule.instance, history, [name]).get(name)

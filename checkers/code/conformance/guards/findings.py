@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
-from quorate.language.instance import Instance
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
@@ -15,40 +14,44 @@ from quorate.traces.trace import Outcome, Trace
 
 from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_meta
 from ..tested_guards import GuardVerdict, TestedGuard
-from .graph import Edge, UnguardedGraph
+from .graph import Edge, UnguardedGraph, guards_of
 from .rule import GuardRule
 
 
-def finding_of(graph: UnguardedGraph, instance: Instance, run: list[Edge]) -> DivergenceGroup:
+def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
     """The divergence of code that has taken a run, and has broken a claim at its end."""
-    last = run[-1].seen
-    assert last is not None
-    assert last.broken is not None
-    claim = last.broken.name
-    at, edge = next((at, edge) for at, edge in enumerate(run) if edge.dropped)
-    guards = sorted({guard for step in run for guard in step.dropped}, key=lambda x: x.text)
-    names = ", ".join(f"`{guard.action}: {guard.text}`" for guard in guards)
+    last = run[-1]
+    assert last.seen is not None
+    claim = last.violation
     reason = f"{claim} is false in the code's own state after {counted(len(run), 'step')}"
     variables = tuple(graph.semantics.variables)
-    states = tuple(map(graph.forms.state, (*(graph.states[x.source] for x in run), last.values)))
+    sources = (graph.states[step.source] for step in run)
+    states = tuple(map(graph.forms.state, (*sources, last.seen.values)))
     labels = tuple(graph.forms.label(step.label) for step in run)
-    meta = campaign_meta(instance, f"the code lacks {names}")
-    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
-    kind = graph.semantics.safety[claim].value
-    trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))
-    if last.target is None and edge is run[-1]:  # No trace can hold the last state.
-        trace = attempt
+    at, edge = next((at, x) for at, x in enumerate(run) if x.is_surprising)
+    right = edge.source if edge.dropped or edge.target is None else edge.target
     after = dict(zip(variables, states[at + 1], strict=True))
     first = Divergence(
         state=states[at],
         label=labels[at],
-        outcome=Outcome.UNEXPECTED_EFFECT,
+        outcome=Outcome.UNEXPECTED_EFFECT if edge.dropped else Outcome.STATE_MISMATCH,
         reason=reason,
-        differences=state_differences(graph.named(edge.source), after),
-        beyond=True,
+        differences=state_differences(graph.named(right), after),
+        beyond=bool(edge.dropped),
     )
-    place = min(edge.dropped, key=lambda guard: guard.place.line).place
-    doubt = OmissionKind.MISSING_GUARD.of(names, reason, place)
+    meta = campaign_meta(graph.rule.instance, reason)
+    if not edge.dropped:  # The code differs in a run of the spec.
+        states = *states[: at + 1], graph.forms.state(graph.states[right])
+        return DivergenceGroup(first, 1, Trace(variables, states, labels[: at + 1], meta))
+    guards = sorted(set(guards_of(run)), key=lambda guard: guard.text)
+    names = ", ".join(f"`{guard.action}: {guard.text}`" for guard in guards)
+    meta = replace(meta, note=f"the code lacks {names}")
+    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
+    kind = graph.semantics.safety[claim].value
+    trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))
+    if (edge is last and not last.seen.can_go_on) or not all(map(graph.forms.can_save, states)):
+        trace = attempt
+    doubt = OmissionKind.MISSING_GUARD.of(names, reason, next(guards_of(run)).place)
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
 
 

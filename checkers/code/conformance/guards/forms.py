@@ -14,7 +14,6 @@ from quorate.language.ir.types import Type
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
 from quorate.traces.itf.values import ValueCodec
-from quorate.traces.trace import TraceError
 
 
 class InstanceForms:
@@ -40,8 +39,17 @@ class InstanceForms:
         parameters = ((name, self._value(value, types[name])) for name, value in label.parameters)
         return replace(label, parameters=tuple(parameters))
 
+    def can_save(self, state: State) -> bool:
+        """False if a value has another type than its variable, such as None for a node."""
+        try:
+            for value, variable in zip(state, self._instance.ir.variables, strict=True):
+                self._codec.encode(value, variable.type)
+        except Exception:  # noqa: BLE001 - as in `_converted`
+            return False
+        return True
+
     def _converted(self, value: Value, kind: Type) -> Value:
         try:
             return self._codec.decode(self._codec.encode(value, kind), kind, "")
-        except (TraceError, OutOfCapacity):
+        except (Exception, OutOfCapacity):  # noqa: BLE001 - an unguarded step may store anything
             return value

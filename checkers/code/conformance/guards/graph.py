@@ -6,67 +6,37 @@ The graph is made as it is read. Its first states are the design's own.
 from __future__ import annotations
 
 import heapq
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from enum import Enum
 from itertools import count, islice
 from typing import NamedTuple
 
+from quorate.harness.lockstep.session_run import UNAIMED
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.partial_states import Named
 
+from ...judge.reactions import ASSERTION, Reaction, StepJudgement
 from .forms import InstanceForms
 from .rule import GuardRule
 
-ASSERTION = "an assertion"
 _KNOWN_LABELS = 64  # of an action, that are tried where a guard supplies its arguments
 
 
-class Reaction(Enum):
-    """The code's answer to a step.
-
-    REFUSED: nothing has come of it. TAKEN: the code's state has changed. UNSEEN: the step changes
-    only what the adapter hides. FAILED: the code could not be asked, or not be followed.
-    """
-
-    REFUSED = "refused"
-    TAKEN = "taken"
-    UNSEEN = "unseen"
-    FAILED = "failed"
-
-
-class BrokenClaim(NamedTuple):
-    """A claim that is false in the code's state, if the `hidden` variables are as in the spec.
-
-    One that `raises` an error there is neither true nor false.
-    """
-
-    name: str
-    hidden: tuple[str, ...] = ()
-    raises: bool = False
-
-
-@dataclass(frozen=True)
-class Observation:
-    """A reaction with the code's state, which has no number if the spec's types do not allow it."""
-
-    reaction: Reaction
-    target: int | None = None
-    values: State = ()
-    broken: BrokenClaim | None = None
-    because: str = ""
+class GivenUp(Exception):
+    """The time is used up."""
 
 
 @dataclass(eq=False, slots=True)
 class Edge:
     """A step for which the `dropped` guards are false. It has no `target` if it has a `trap`.
 
-    `seen` is the code's latest reaction. An edge `is_closed` once its violation has been judged.
+    `seen` is the code's latest reaction, after the steps of `way`, and `end` the state from which
+    it is expected to go on. Those only guide the search, since another way may have another end.
     The code is not asked for one that `is_withheld`: it may need a message that nobody has sent,
-    or a node that is down.
+    or a node that is down. No search leads over one that `is_closed`.
     """
 
     source: int
@@ -75,7 +45,9 @@ class Edge:
     dropped: frozenset[Guard]
     trap: TrapKind | None = None
     is_withheld: bool = False
-    seen: Observation | None = None
+    end: int | None = None
+    seen: StepJudgement | None = None
+    way: Sequence[Edge] = ()
     is_closed: bool = False
 
     @property
@@ -84,9 +56,27 @@ class Edge:
         return None if self.seen is None else self.seen.reaction
 
     @property
-    def end(self) -> int | None:
-        """The state that the code is expected to reach."""
-        return self.target if self.seen is None else self.seen.target
+    def violation(self) -> str:
+        """The claim, if any, that does not hold after the code has taken the step."""
+        seen = self.seen
+        return seen.broken.name if seen and seen.has_moved and seen.broken else ""
+
+    @property
+    def is_surprising(self) -> bool:
+        """True unless the code has refused a forbidden step, or has taken an allowed one."""
+        if self.dropped:
+            return self.reaction is not Reaction.REFUSED
+        return self.end is None or self.end != self.target
+
+
+def guards_of(run: Iterable[Edge]) -> Iterator[Guard]:
+    """The guards that a run drops."""
+    return (guard for edge in run for guard in sorted(edge.dropped, key=in_order))
+
+
+def in_order(guard: Guard) -> tuple[str, int, str, str]:
+    """The key that sorts guards as their spec has them."""
+    return guard.place.file, guard.place.line, guard.action, guard.text
 
 
 class Counterexample(NamedTuple):
@@ -104,7 +94,7 @@ class SearchResult(NamedTuple):
 
 
 class UnguardedGraph:
-    """The graph of one instance. `tick` is called for each state, and may raise to end the work."""
+    """The graph of one instance. A search calls `tick` for each new state, which may raise."""
 
     def __init__(
         self,
@@ -120,6 +110,8 @@ class UnguardedGraph:
         self.states: list[State] = []
         self.came: dict[int, Edge | None] = {}
         """The design's own states, each with the last step of a shortest run to it."""
+        self.allowed: dict[int, list[tuple[Edge, int]]] = {}
+        """The steps between them, each with its target."""
         self.forbidden: list[Edge] = []
         """The steps out of those states that the spec does not allow."""
         self.withheld: list[Edge] = []
@@ -134,13 +126,14 @@ class UnguardedGraph:
         self._sent: dict[tuple[object, ...], list[Label]] = {}
 
     def explore_design(self, most: int) -> None:
-        """Find some of the design's states. A claim that the design itself breaks is left out."""
+        """Find more of the design's states. A claim that the design itself breaks is left out."""
         for start in self.semantics.initial_states():
             if not isinstance(start, Trap):
                 self.came[self.number(start)] = None
-        self._depth = dict.fromkeys(self.came, 0)
+                self._depth[self.number(start)] = 0
         waiting = list(self.came)
-        for source in islice(waiting, most):
+        for source in islice(waiting, len(self.allowed), most):
+            self.allowed[source] = []
             for edge in self._possible(source):
                 if edge.is_withheld:
                     self.withheld.append(edge)
@@ -149,12 +142,14 @@ class UnguardedGraph:
                 elif edge.target is None:
                     self.has_assertions &= edge.trap is not TrapKind.ASSERT
                 else:
-                    for name in self.false_claims(source, edge.target):
+                    self.allowed[source].append((edge, edge.target))
+                    for name in self.false_claims(edge):
                         self.claims.remove(name)
                     if edge.target not in self.came:
                         self.came[edge.target] = edge
                         self._depth[edge.target] = self._depth[source] + 1
                         waiting.append(edge.target)
+            self.tick()
         self.is_whole = len(waiting) <= most
 
     def release(self, guard: Guard) -> None:
@@ -200,13 +195,38 @@ class UnguardedGraph:
         alike = (other for other in allowed if other.label.action == edge.label.action)
         return [other for other in alike if other.label.parameters == edge.label.parameters]
 
+    def states_instead(self, edge: Edge) -> list[State]:
+        """The states after the allowed steps that code may take when it is asked for an edge."""
+        allowed = (other for other in self.edges(edge.source) if not other.dropped)
+        alike = [other for other in allowed if other.label.kind is edge.label.kind in UNAIMED]
+        targets = (other.target for other in (*alike, *self.alternatives(edge)))
+        return [self.states[target] for target in targets if target is not None]
+
+    def like(self, edge: Edge, source: int) -> Edge | None:
+        """The same step out of another state, if the code may be asked for it there."""
+        same = (other for other in self.edges(source) if other.label == edge.label)
+        return min(
+            same, key=lambda x: (x.target != edge.target, x.dropped != edge.dropped), default=None
+        )
+
+    def is_unsent(self, run: list[Edge], visible: set[str]) -> bool:
+        """True if a run ends with the delivery of a message that the code was not seen to send."""
+        last = run[-1]
+        receipt = self.rule.network.receipt(last.label.action)
+        hidden = receipt.variables - visible
+        if not hidden or last.source in self.came:
+            return False
+        fork = next(edge.source for edge in run if not self.is_of_design(edge))
+        if receipt.carriers:
+            return self.rule.network.lacks_message(last.label, self.states[fork])
+        return any(self.named(fork)[name] != self.named(last.source)[name] for name in hidden)
+
     def edges(self, source: int) -> list[Edge]:
         """The steps out of a state for which the code may be asked, allowed or not."""
         return [edge for edge in self._possible(source) if not edge.is_withheld]
 
     def _possible(self, source: int) -> list[Edge]:
         if source not in self._edges:
-            self.tick()
             state = self.states[source]
             possible = self.rule.possible(state, list(dict.fromkeys(self._steps(state))))
             self._edges[source] = [self._edge(source, *step) for step in possible]
@@ -244,13 +264,18 @@ class UnguardedGraph:
         is_withheld = may_be_unsent or (is_down and not step.dropped <= self._released)
         if isinstance(step.target, Trap):
             return Edge(source, step.label, None, step.dropped, step.target.kind, is_withheld)
-        return Edge(source, step.label, self.number(step.target), step.dropped, None, is_withheld)
+        target = self.number(step.target)
+        return Edge(source, step.label, target, step.dropped, is_withheld=is_withheld, end=target)
 
-    def false_claims(self, source: int, target: int) -> list[str]:
+    def trap_of(self, edge: Edge) -> TrapKind | None:
+        """The trap of a step. Assertions do not count if the design itself fails one."""
+        return None if edge.trap is TrapKind.ASSERT and not self.has_assertions else edge.trap
+
+    def false_claims(self, edge: Edge) -> list[str]:
         """The claims that a step, or the state after it, breaks."""
-        if source == target:
+        if edge.target is None or edge.target == edge.source:
             return []
-        false = (*self._false_on((target,)), *self._false_on((source, target)))
+        false = (*self._false_on((edge.target,)), *self._false_on((edge.source, edge.target)))
         return [name for name in false if name in self.claims]
 
     def _false_on(self, numbers: tuple[int, ...]) -> list[str]:
@@ -269,16 +294,14 @@ class UnguardedGraph:
             return True
 
     def _violation(self, edge: Edge, came: dict[int, Edge]) -> str:
-        """The claim that an edge was seen to break, or else is expected to; empty if none."""
-        if edge.seen is not None and edge.seen.broken is not None:
-            return edge.seen.broken.name
-        if edge.seen is not None and edge.seen.reaction is not Reaction.UNSEEN:
+        """The claim that an edge is expected to break; empty if none."""
+        if edge.reaction not in (None, Reaction.UNSEEN):
             return ""
-        if edge.target is None:
-            return ASSERTION if edge.trap is TrapKind.ASSERT and self.has_assertions else ""
-        if not (false := self.false_claims(edge.source, edge.target)):
+        if self.trap_of(edge) is TrapKind.ASSERT:
+            return ASSERTION
+        if not (false := self.false_claims(edge)):
             return ""
-        dropped = (guard for step in self.run_over(edge, came) for guard in step.dropped)
+        dropped = guards_of(self.run_over(edge, came))
         return next(iter(self.rule.counting(false, dropped)), "")
 
     def search(
@@ -307,6 +330,9 @@ class UnguardedGraph:
                     is_complete = False
                     continue
                 came[end] = edge
+                if end not in self._edges:
+                    self._possible(end)
+                    self.tick()
                 for later in self._possible(end):
                     heapq.heappush(heap, (depth + 1, next(order), later))
         return SearchResult(None, is_complete)
@@ -316,4 +342,4 @@ class UnguardedGraph:
         run = [last]
         while run[-1].source in came:
             run.append(came[run[-1].source])
-        return self.run_to(run[-1].source) + run[::-1]
+        return [*(run[-1].way or self.run_to(run[-1].source)), *reversed(run)]

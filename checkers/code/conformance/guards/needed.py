@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
@@ -21,38 +22,38 @@ class GuardNeeds:
     """The `needed` guards, each with a counterexample, and those that are known to be `unneeded`.
 
     The `withheld` guards may be up to the code, which must not be asked to break them. Each has
-    the claim that needs it, or an empty name if its search did not end.
+    the claim that needs it, or an empty name if its search did not end. All searches together
+    visit so many `states` outside the design.
     """
 
+    states: int
     needed: dict[Guard, Counterexample] = field(default_factory=dict)
     unneeded: set[Guard] = field(default_factory=set)
     withheld: dict[Guard, str] = field(default_factory=dict)
-    is_late: bool = False
+    is_late: bool = True
 
-    @classmethod
-    def of(cls, graph: UnguardedGraph, states: int, deadline: Deadline) -> GuardNeeds:
-        """Explore the design, and then so many states outside it for all guards together."""
-        needs = cls()
-        with graph.semantics.machine.entered():
-            try:
+    def advance(self, graph: UnguardedGraph, deadline: Deadline) -> None:
+        """Explore the design, and search outside it. The graph keeps its states for a next call."""
+        is_explored = False
+        with graph.semantics.machine.entered(), suppress(LimitReached):
+            with suppress(LimitReached):
                 graph.tick = Deadline(deadline.remaining / 2).check
                 graph.explore_design(CampaignCounts.configured().states)
-            except LimitReached:
-                needs.is_late = True
-            try:
-                graph.tick = deadline.check
-                needs._search(graph, states)
-            except LimitReached:
-                needs.is_late = True
-        return needs
+                is_explored = True
+            graph.tick = deadline.check
+            self._search(graph)
+            self.is_late = not is_explored
 
-    def _search(self, graph: UnguardedGraph, states: int) -> None:
+    def _search(self, graph: UnguardedGraph) -> None:
+        self.unneeded.clear()
         rule = graph.rule
         asked = _by_guard(graph.forbidden)
         unasked = _by_guard(graph.withheld)
         self.withheld = {x: "" for x in unasked if rule.doubt(x) and not rule.is_bound(x)}
-        most = max(states // max(len(asked) + len(unasked), 1), LEAST_STATES)
+        most = max(self.states // max(len(asked) + len(unasked), 1), LEAST_STATES)
         for guard, edges in asked.items():
+            if guard in self.needed:
+                continue
             found, is_complete = graph.search(edges, partial(_may_be_asked, guard), most)
             if found is not None:
                 self.needed[guard] = found

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from quorate.harness.evidence.summary import Refuser, StepEvidence
 from quorate.language.guards import Guard
 from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.formatting import step_text
 
+from ...judge.claims import broken_claim_doubt
+from ...judge.reactions import ASSERTION, Reaction
 from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
 from .findings import assumed_guards, finding_of, waiting_guards
-from .graph import ASSERTION, Edge, Reaction, UnguardedGraph
+from .graph import Edge, UnguardedGraph, guards_of, in_order
 from .needed import GuardNeeds
 
 
@@ -30,93 +34,158 @@ class GuardCoverage:
 class GuardRecord:
     """The evidence on each guard.
 
-    The `missing` ones have the claim that broke, and the `undecided` ones a reason. The code has
-    taken a step without those that it `lacked`. It `is_followed` if all that follows was tried.
+    `violations` are the runs that have broken a claim, and the `undecided` guards have a reason.
+    The code has taken a step without those that it `lacked`. It `is_followed` if all that follows
+    was tried. A forbidden step of the `blocking` actions has not returned.
     """
 
     def __init__(self, graph: UnguardedGraph, needs: GuardNeeds) -> None:
-        self._graph = graph
+        self.graph = graph
         self.needs = needs
-        self.missing: dict[Guard, str] = {}
+        self.steps = 0
+        self.visible: set[str] = set()
+        self.violations: dict[tuple[str, frozenset[Guard]], list[Edge]] = {}
         self.undecided: dict[Guard, str] = {}
         self.lacked: dict[Guard, None] = {}
-        self.is_late = needs.is_late
-        self.is_sample = not graph.is_whole
+        self.blocking: set[str] = set()
+        self.is_late = True
+        self.is_sample = False
         self.is_followed = False
+        self.is_asking_again = False
         self._failed: dict[Guard, str] = {}
-        self._refusals = Counter[Guard]()
-        self._findings: list[DivergenceGroup] = []
+        self._unsteady: dict[Guard, str] = {}  # The code's reaction depends on its history.
+        self._refusals = Counter[frozenset[Guard]]()
+        self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
+        self._broken: dict[str, list[Edge]] = {}
+        self._named: set[str] = set()  # the broken claims that an undecided guard names
 
-    def note(self, run: list[Edge], *, is_new: bool = True) -> None:
-        """Take note of the reaction to the last step of a run."""
+    @property
+    def missing(self) -> dict[Guard, str]:
+        """The guards that the code lacks to its harm, each with the claim that broke."""
+        runs = self.violations.values()
+        return {guard: run[-1].violation for run in runs for guard in guards_of(run)}
+
+    def note_step(self, session: list[Edge]) -> None:
+        """Note the latest step of a session. If it has broken a claim, the result will say so."""
+        self.steps += 1
+        seen = session[-1].seen
+        if seen and seen.broken and seen.broken.is_broken:
+            # Code that has queued a refused request takes two steps at once.
+            may_queue = any(step.reaction is Reaction.REFUSED for step in session)
+            if not (may_queue and self.graph.semantics.safety[seen.broken.name].of_steps):
+                self._broken.setdefault(seen.broken.name, list(session))
+
+    def note_reaction(self, run: Sequence[Edge], step: Edge, evidence: StepEvidence) -> None:
+        """Note the `step` that the code has made of the last edge of a run."""
         edge = run[-1]
-        assert edge.seen is not None
-        match edge.seen.reaction:
-            case Reaction.REFUSED if is_new:
-                self._refusals.update(edge.dropped)
-            case Reaction.TAKEN | Reaction.UNSEEN:
-                self.lacked |= dict.fromkeys(sorted(edge.dropped, key=_in_order))
-            case Reaction.FAILED:
-                self.note_failure(run, edge.seen.because)
+        assert step.seen is not None
+        if self.graph.is_of_design(edge):
+            return
+        if step.reaction is Reaction.FAILED:
+            self.note_failure(run, step.seen.because)
+        elif step.reaction is Reaction.REFUSED:
+            if evidence.decided_by is Refuser.ADAPTER:
+                self._played |= dict.fromkeys(edge.dropped, evidence.is_declared)
+            elif edge.seen is None:
+                self._refusals[edge.dropped] += 1
+        elif edge.reaction is Reaction.REFUSED:
+            self._note_unsteady([edge], f"it refuses the step, but not after {_steps(run[:-1])}")
+        else:
+            self.lacked |= dict.fromkeys(guards_of([edge]))
+        edge.seen = step.seen
+        edge.end = step.end
+        edge.way = run[:-1]
+        edge.is_closed |= bool(step.violation)
 
-    def note_failure(self, run: list[Edge], why: str) -> None:
-        """Take note that the code could not be asked for a run."""
-        for guard in _guards_of(run):
-            self._failed.setdefault(guard, why)
+    def note_failure(self, run: Sequence[Edge], why: str) -> None:
+        """Note that the code could not be asked for a run."""
+        run[-1].is_closed = True
+        if self.is_asking_again:
+            self._note_unsteady(run, f"in the run {_steps(run)}: {why}")
+        else:
+            self._failed = dict.fromkeys(guards_of(run), why) | self._failed
 
-    def judge(self, run: list[Edge]) -> None:
-        """Judge a run at whose end a claim seems to be false in the code's state."""
+    def note_aftereffect(self, session: list[Edge]) -> None:
+        """Note a surprise at the end of a session, which does not come without its refusals."""
+        last = session[-1]
+        claim = last.violation
+        refused = (step for step in session if step.reaction is Reaction.REFUSED)
+        needed = self.needs.needed.keys() & guards_of(refused)
+        if needed and claim in self._broken:
+            why = f"the code refuses the step, but {claim} breaks later in the same session"
+            self.undecided = dict.fromkeys(needed, why) | self.undecided
+            self._named.add(claim)
+        elif last.reaction is Reaction.TAKEN:
+            self._note_unsteady([last], "the code takes the step only after some refused ones")
+
+    def note_hang(self, session: list[Edge], why: str) -> None:
+        """Note that a call has not returned. The last forbidden step is taken to be the cause."""
+        run = [step for step in session if step.reaction is not Reaction.REFUSED]
+        self.blocking.update([step.label.action for step in run if step.dropped][-1:])
+        self.leave_undecided(run, why)
+
+    def _note_unsteady(self, run: Sequence[Edge], why: str) -> None:
+        for guard in set(guards_of(run)) - self.needs.unneeded:
+            self._unsteady.setdefault(guard, why)
+
+    def objection(self, run: list[Edge]) -> str:
+        """The reason, if there is one, why a run that ends in a violation is no finding."""
         seen = run[-1].seen
         assert seen is not None
         assert seen.broken is not None
-        claim, hidden, raises = seen.broken
+        claim, holds, hidden = seen.broken
         is_guessed = any(edge.reaction is Reaction.UNSEEN for edge in run)
         if claim == ASSERTION:
-            self.leave_undecided(run, "the code takes the step, and an assertion fails")
-        elif raises:
-            self.leave_undecided(run, f"the code takes the step, and {claim} then raises an error")
-        elif hidden:
-            why = f"{claim} may be broken, but the adapter does not show {', '.join(hidden)}"
-            self.leave_undecided(run, why)
-        elif is_guessed and self._graph.rule.assumptions.entries:
-            self.leave_undecided(run, f"{claim} breaks, unless a hidden variable rules the run out")
-        elif reason := self._uncertainty(run):
-            self.leave_undecided(run, f"the code takes the step and breaks {claim}, but {reason}")
-        else:
-            self._findings.append(finding_of(self._graph, self._graph.rule.instance, run))
-            self.missing |= dict.fromkeys(_guards_of(run), claim)
+            return "the code takes the step, and an assertion fails"
+        if holds is None:
+            return f"the code takes the step, and {claim} then raises an error"
+        if hidden:
+            return f"{claim} may be broken, but the adapter does not show {', '.join(hidden)}"
+        if is_guessed and self.graph.rule.assumptions.entries:
+            return f"{claim} breaks, unless a hidden variable rules the run out"
+        if reason := self._uncertainty(run):
+            return f"the code takes the step and breaks {claim}, but {reason}"
+        return ""
 
     def _uncertainty(self, run: list[Edge]) -> str:
         """The reason, if there is one, why the code may never meet a run outside the test."""
-        graph = self._graph
+        graph = self.graph
         if any(edge.dropped and graph.alternatives(edge) for edge in run):
             return "the adapter may have forced a choice that the code would not make"
-        return next(filter(None, map(graph.rule.uncertainty, _guards_of(run))), "")
+        return next(filter(None, map(graph.rule.uncertainty, guards_of(run))), "")
 
     def leave_undecided(self, run: list[Edge], why: str) -> None:
         """Give the guards that a run drops no verdict, unless they turn out to be missing."""
-        for guard in _guards_of(run):
-            self.undecided.setdefault(guard, why)
+        reasons = self._unsteady if self.is_asking_again else self.undecided
+        for guard in guards_of(run):
+            if reasons.setdefault(guard, why) == why:
+                self._named.add(run[-1].violation)
 
-    def coverage(self, steps: int) -> GuardCoverage:
+    def coverage(self) -> GuardCoverage:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
-        graph = self._graph
+        graph = self.graph
         every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
-        every.update(self._unfollowed())
-        guards = [self._tested(guard) for guard in sorted(every, key=_in_order)]
-        waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=_in_order)
-        omissions = list(self._limits())
+        every.update(self._unfollowed(), self._unsteady)
+        guards = [self._tested(guard) for guard in sorted(every, key=in_order)]
+        waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
-            findings=tuple(self._findings),
-            omissions=tuple(omissions),
-            steps=steps,
+            findings=tuple(finding_of(graph, run) for run in self.violations.values()),
+            omissions=(*self._unnamed_claims(), *self._limits()),
+            steps=self.steps,
             is_late=self.is_late,
         )
 
+    def _unnamed_claims(self) -> Iterator[Omission]:
+        """A doubt for each claim that has broken, unless a finding or another doubt has it."""
+        named = self._named.union(run[-1].violation for run in self.violations.values())
+        for claim, session in self._broken.items():
+            if claim not in named:
+                yield broken_claim_doubt(claim, f"after {_steps(session)}")
+
     def _unfollowed(self) -> list[Guard]:
         """The guards that the code lacks, if not all that can come of it is known."""
-        lacked = [guard for guard in self.lacked if not self._graph.rule.is_bound(guard)]
+        lacked = [guard for guard in self.lacked if not self.graph.rule.is_bound(guard)]
         failed = [guard for guard in self._failed if guard not in self.needs.unneeded]
         if self.is_followed or self.is_late:
             return [guard for guard in lacked if guard in failed]
@@ -125,12 +194,13 @@ class GuardRecord:
     def _tested(self, guard: Guard) -> TestedGuard:
         needed = self.needs.needed.get(guard)
         withheld = self.needs.withheld.get(guard, "")
-        because = ""
+        refusals = sum(times for guards, times in self._refusals.items() if guard in guards)
+        because = since = ""
         if guard in self.missing:
             verdict = GuardVerdict.MISSING
         elif guard in self.needs.withheld:
             verdict = GuardVerdict.UNDECIDED
-            because = f"the code was not asked, since {self._graph.rule.doubt(guard)}"
+            because = f"the code was not asked, since {self.graph.rule.doubt(guard)}"
         elif because := self.undecided.get(guard) or self._failed.get(guard, ""):
             verdict = GuardVerdict.UNDECIDED
         elif guard in self.lacked and self.is_followed:
@@ -138,25 +208,37 @@ class GuardRecord:
         elif guard in self.lacked:
             verdict = GuardVerdict.UNDECIDED
             because = "the code takes the step without it, and not all that follows was tried"
-        elif self._refusals[guard]:
+        elif guard in self._played and not self._refusals[frozenset([guard])]:
+            verdict = GuardVerdict.PLAYED
+            because = "the adapter refuses the step without asking the code"
+            since = "" if self._played[guard] else "0.4"
+        elif refusals:
             verdict = GuardVerdict.KEPT
         elif self.is_late:
             verdict = GuardVerdict.UNTRIED
         else:
             verdict = GuardVerdict.UNDECIDED
             because = "the code was not asked for the step"
+        if guard in self._unsteady and verdict not in (
+            GuardVerdict.MISSING,
+            GuardVerdict.UNDECIDED,
+        ):
+            verdict = GuardVerdict.UNDECIDED
+            because = self._unsteady[guard]
+            since = "0.4"
         return TestedGuard(
             action=guard.action,
             condition=guard.text,
             verdict=verdict,
             claim=self.missing.get(guard) or (needed.claim if needed else withheld),
             place=guard.place,
-            refusals=self._refusals[guard],
+            refusals=refusals,
             because=because,
+            since=since,
         )
 
     def _limits(self) -> Iterator[Omission]:
-        rule = self._graph.rule
+        rule = self.graph.rule
         if self.is_sample:
             yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
         awaited = (x.reads & rule.network.receipt(x.action).variables for x in rule.waiting)
@@ -170,9 +252,5 @@ class GuardRecord:
                 yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
 
 
-def _guards_of(run: list[Edge]) -> list[Guard]:
-    return [guard for edge in run for guard in sorted(edge.dropped, key=_in_order)]
-
-
-def _in_order(guard: Guard) -> tuple[str, int, str, str]:
-    return guard.place.file, guard.place.line, guard.action, guard.text
+def _steps(run: Sequence[Edge]) -> str:
+    return ", ".join(step_text(step.label) for step in run)

@@ -16,6 +16,7 @@ from quorate.language.guards import Guard, UnguardedStep
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 
+from ...judge.claims import TYPE_INVARIANT
 from ..roles.downtime import Downtime
 from ..roles.messages import ROUTING_FIELDS
 from ..roles.network import Network
@@ -25,7 +26,6 @@ _UPPER_LIMIT = re.compile(
     r"(?:len|Len|Cardinality)?\(?(?:self\.)?(\w+)(?:\[.*\])?\)?\s*(?:<[^<]|=<|\\leq)"
 )
 _ENDS_IN_NUMBER = re.compile(r"(?:<=?|\\leq)\s*\d+$")
-_TYPE_INVARIANT = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
 _FIELD_EQUATION = re.compile(r"^\w+\.\w+ ?= ?[^=]|[^=<>!]= ?\w+\.\w+$")
 _EQUATION = re.compile(r"(?<![=<>!/])==?(?![=<>])|\b(?:is|in)\b")
 
@@ -203,7 +203,7 @@ class GuardRule:
 
     def counting(self, claims: Sequence[str], dropped: Iterable[Guard]) -> Sequence[str]:
         """The claims that count after some guards were dropped. `TypeOK` ends at the bounds."""
-        others = [name for name in claims if not _TYPE_INVARIANT.fullmatch(name)]
+        others = [name for name in claims if not TYPE_INVARIANT.fullmatch(name)]
         return others if len(others) < len(claims) and any(map(self.is_bound, dropped)) else claims
 
     @cached_property

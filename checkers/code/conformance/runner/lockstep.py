@@ -28,6 +28,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.plurals import counted
 from quorate.traces.partial_states import Named
@@ -36,6 +37,8 @@ from quorate.traces.trace import Outcome, stored
 from .runs import AllowedStep, ForbiddenStep, KeyedStep, ProposedStep
 from .timeouts import StopReason, run_with_timeouts
 
+REFUSALS = Outcome.STEP_REFUSED, Outcome.RAISED
+"""The outcomes by which code may turn a forbidden step away."""
 _EVALUATED = 1 << 14  # pairs of a state and an action whose steps are kept
 
 
@@ -163,6 +166,31 @@ class Runner:
         finally:
             stops += self._close(session)
         return stops
+
+    def ask(
+        self, label: Label, before: Named, after: Named, *, forbidden: bool
+    ) -> tuple[ReplayStopped | None, Named]:
+        """Ask the latest session for a step. Return its failure, if any, and the state after it.
+
+        Raises ReplayStopped if no state is shown, unless the step was broken off.
+        """
+        self.steps += 1
+        failure = None
+        try:
+            self.session.take(label, before, after)
+        except ReplayStopped as stopped:
+            failure = stopped
+        try:
+            return failure, self.session.project()
+        except (ReplayStopped, UsageError):
+            if failure is None or (failure.outcome in REFUSALS and not failure.partly):
+                raise
+        return failure, {}
+
+    def end(self) -> None:
+        """Close the latest session, if it is open."""
+        if self.session.has_session:
+            self.session.close()
 
     def _step(self, session: SessionRun, step: ProposedStep) -> Named | None:
         """Take a step. Return the state in which the code then is, if the spec has just one."""

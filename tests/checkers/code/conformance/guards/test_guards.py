@@ -241,7 +241,7 @@ def test_a_misspelt_assumption_is_named(entry):
 
 
 def test_a_guard_for_which_no_time_is_left_is_only_a_doubt_about_time(monkeypatch):
-    monkeypatch.setattr(tester, "run_with_timeouts", lambda *_, **__: StopReason.LATE)
+    monkeypatch.setattr(tester.GuardTester, "_drive", lambda *_, **__: StopReason.LATE)
     result = run(Server)
     assert verdicts(result) == {SHIPPED: "untried"}
     assert doubts(result) == {"UNTESTED_WORK"}

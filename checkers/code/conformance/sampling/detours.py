@@ -1,0 +1,78 @@
+"""Other runs to a state than the shortest. Code may tell them apart, although its spec does not."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from itertools import islice
+from typing import Generic, Protocol, TypeVar
+
+from quorate.language.values.labels import Label
+
+_NEARBY = 50  # states in which the loops through a state are looked for
+_REPEATS = 1, 2, 3, 5
+_LAST_REPEATS = range(1, 11)  # of a loop at the end, where each run continues the one before
+
+
+class _Step(Protocol):
+    source: int
+    label: Label
+
+
+Step = TypeVar("Step", bound=_Step)
+
+
+@dataclass(frozen=True)
+class Detour(Generic[Step]):
+    """A run in three parts. Its `loop` may be empty."""
+
+    start: list[Step]
+    loop: list[Step]
+    rest: list[Step]
+
+    def runs(self) -> Iterator[list[Step]]:
+        """Yield the run with more and more iterations of its loop."""
+        repeats = _REPEATS if self.rest else _LAST_REPEATS
+        for times in repeats if self.loop else [0]:
+            yield self.start + self.loop * times + self.rest
+
+
+class Detours(Generic[Step]):
+    """The detours in a graph, given the `steps` out of each state with their targets."""
+
+    def __init__(
+        self,
+        steps: Mapping[int, Sequence[tuple[Step, int]]],
+        shortest: Callable[[int], list[Step]],
+    ) -> None:
+        self._steps = steps
+        self._shortest = cache(shortest)
+        self._runs_from = cache(self._nearby)
+        self._into: dict[int, list[Step]] = {}
+        for pairs in steps.values():
+            for step, target in pairs:
+                self._into.setdefault(target, []).append(step)
+
+    def to(self, end: int) -> Iterator[tuple[Hashable, Detour[Step]]]:
+        """Yield the detours for each step that joins the shortest run, each with its kind."""
+        run = self._shortest(end)
+        for at, state in enumerate([*(step.source for step in run), end]):
+            for step in self._into.get(state, ()):
+                action = step.label.action
+                if (away := self._runs_from(state).get(step.source)) is not None:
+                    yield ("loop", action), Detour(run[:at], [*away, step], run[at:])
+                other = [*self._shortest(step.source), step]
+                if other not in (run[:at], [*run[:at], *(away or ()), step]):
+                    yield ("join", action), Detour(other, [], run[at:])
+
+    def _nearby(self, start: int) -> dict[int, list[Step]]:
+        """A shortest run from a state to each of those near it."""
+        runs: dict[int, list[Step]] = {start: []}
+        waiting = [start]
+        for state in islice(waiting, _NEARBY):
+            for step, target in self._steps.get(state, ()):
+                if target not in runs:
+                    runs[target] = [*runs[state], step]
+                    waiting.append(target)
+        return runs
