@@ -1,24 +1,28 @@
-"""Holds Quorate to the three rules of `rules.py`, on the cases of a range of seeds."""
+"""Holds Quorate to the rules of `rules.py`, on the cases of a range of seeds."""
 
 # ruff: noqa: T201 - it is a program
 
 import argparse
+import gc
 import os
 import sys
 import time
 from collections import Counter, defaultdict
+from contextlib import nullcontext
 from dataclasses import replace
 from itertools import groupby, takewhile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from quorate.harness.event_loop.intercepting import intercepting
 from quorate.support.limits import Deadline
 
-from .cases import ATTACHMENTS, Case, case_of
+from .cases import ATTACHMENTS, Case
 from .rules import Ending, Finding, project_in
+from .sampling import case_of
 
 
-def main() -> int:
+def _options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog=f"python -m {__package__}", description=__doc__)
     parser.add_argument("first", type=int, help="the first seed")
     parser.add_argument("count", type=int, nargs="?", default=1, help="the number of cases")
@@ -30,12 +34,22 @@ def main() -> int:
     parser.add_argument("--strict", action=argparse.BooleanOptionalAction, help="default: drawn")
     parser.add_argument("--write", type=Path, help="only write the first case to this new folder")
     parser.add_argument("-v", "--verbose", action="store_true", help="show what Quorate has said")
-    options = parser.parse_args()
+    parser.add_argument("--also", type=int, nargs="+", default=[], help="further seeds")
+    parser.add_argument("--old-rules", action="store_true", help="name no version in `strict`")
+    parser.add_argument("--fast", action="store_true", help="intercept once, not in each command")
+    return parser.parse_args()
+
+
+def main() -> int:
+    options = _options()
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     os.environ.setdefault("QUORATE_CONFIRM", "none")
 
     def drawn(seed: int) -> Case:
         case = case_of(seed, options.attach)
         case = replace(case, command=options.command or case.command)
+        if options.old_rules:
+            case = replace(case, strict="true")
         return case if options.strict is None else replace(case, is_strict=options.strict)
 
     if options.write:
@@ -43,17 +57,20 @@ def main() -> int:
         return 0
     seeds = range(options.first, options.first + options.count * options.every, options.every)
     deadline = Deadline(options.seconds)
-    timely = takewhile(lambda _: not deadline.is_over, seeds)
+    timely = takewhile(lambda _: not deadline.is_over, [*seeds, *options.also])
     chosen = (case for case in map(drawn, timely) if options.matching in str(case))
     findings = []
-    with TemporaryDirectory() as folder:
+    with TemporaryDirectory() as folder, intercepting() if options.fast else nullcontext():
         for subject, cases in groupby(chosen, key=lambda case: case.subject):
-            with project_in(Path(folder, str(subject.seed)), subject) as project:
+            gc.collect()
+            with project_in(Path(folder, str(len(findings))), subject) as project:
                 for case in cases:
+                    gc.freeze()  # A collection in a fork would copy every page.
                     findings.append(project.judge(case))
                     _show(findings[-1], verbose=options.verbose)
     if not findings:
-        parser.error("no case is left to run")
+        sys.exit("no case is left to run")
+    _count(findings)
     _summarise(findings)
     return int(any(finding.breaches for finding in findings))
 
@@ -74,10 +91,26 @@ def _show(finding: Finding, *, verbose: bool) -> None:
             print(*(f"    {line}" for line in breach.said.splitlines()), sep="\n")
 
 
+def _count(findings: list[Finding]) -> None:
+    by_kind = defaultdict(list)
+    for finding in findings:
+        case = finding.case
+        mistakes = {f"code: {mutation.mistake.value}" for mutation in case.mutations}
+        for kind in *(mistakes or ["code: no mutation"]), *case.features, case.attachment:
+            by_kind[kind].append(finding)
+    print("\ncases  harmful  breached")
+    for kind, found in sorted(by_kind.items()):
+        harmful = sum(finding.case.truth.is_harmful for finding in found)
+        breached = sum(bool(finding.breaches) for finding in found)
+        print(f"{len(found):5}  {harmful:7}  {breached:8}  {kind}")
+
+
 def _summarise(findings: list[Finding]) -> None:
     seeds = defaultdict(list)
     for finding in findings:
         mistakes = sorted(mutation.mistake.value for mutation in finding.case.mutations)
+        if finding.case.adapter:
+            mistakes = [f"the adapter {finding.case.adapter.value}"]
         for breach in finding.breaches:
             seeds[str(breach), " and ".join(mistakes) or "no mutation"].append(finding.case.seed)
     print("\nbreaches by kind:" if seeds else "\nno breach")
@@ -85,10 +118,12 @@ def _summarise(findings: list[Finding]) -> None:
         print(f"{len(found):5}  {breach}; {mistakes}; seeds {' '.join(map(str, found[:4]))}")
     harmful = [finding for finding in findings if finding.case.truth.is_harmful]
     right = [finding for finding in findings if finding.case.is_right]
+    right = [finding for finding in right if not finding.case.has_wrong_adapter]
     breached = sum(bool(finding.breaches) for finding in findings)
     print(f"seeds {findings[0].case.seed} to {findings[-1].case.seed}")
     print(f"{len(findings)} cases: {len(harmful)} harmful, {len(right)} right, {breached} breached")
     strict = [finding for finding in harmful if finding.case.is_strict]
+    strict = [finding for finding in strict if not finding.case.has_wrong_adapter]
     spared = [finding.case.seed for finding in strict if finding.ending is not Ending.FAILED]
     if strict:
         share = 1 - len(spared) / len(strict)

@@ -8,12 +8,20 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum
 
+from .networks import SET, Network
+
 COUNT = "count"
 NETWORK = "network"
 CRASH = "reboot"
+LOSE = "lose"
 HIGHEST_COUNT = 2
 SHADOW = "shadow"
 """A set that only the code has, as a second copy of another one. No adapter reports it."""
+ONCE = "once"
+TWICE = "twice"
+"""Sets that only the code has: the items for which some step has come once, and twice."""
+TALLY = "tally"
+"""A counter that only the code has."""
 
 
 @dataclass(frozen=True)
@@ -39,11 +47,16 @@ class Below:
 
 
 @dataclass(frozen=True)
+class Tallied:
+    """The code's own counter has reached the highest count."""
+
+
+@dataclass(frozen=True)
 class Either:
     options: tuple[Condition, ...]
 
 
-Condition = Member | NoOther | Below | Either
+Condition = Member | NoOther | Below | Tallied | Either
 
 
 class Verb(Enum):
@@ -62,6 +75,7 @@ class Effect:
     variable: str
     source: str = ""
     """The variable that COPY reads."""
+    only_if: Condition | None = None
 
 
 @dataclass(frozen=True)
@@ -86,6 +100,12 @@ class Step:
     answer: Answer | None = None
     pause: int | None = None
     """In code, the number of effects that come before a wait. With 0, other steps run in it."""
+    early_effects: tuple[Effect, ...] = ()
+    """In code, effects ahead of the guards, which a refused step has too."""
+
+    @property
+    def takes_message(self) -> bool:
+        return self.kind in ("deliver", "drop")
 
     @property
     def conditions(self) -> tuple[Condition, ...]:
@@ -106,6 +126,17 @@ class Design:
     sets: tuple[str, ...]
     steps: tuple[Step, ...]
     claims: tuple[Claim, ...] = ()
+    network: Network = SET
+    counters: tuple[str, ...] = (COUNT,)
+
+    @property
+    def has_crash(self) -> bool:
+        return any(step.name == CRASH for step in self.steps)
+
+    @property
+    def own_steps(self) -> list[Step]:
+        """The steps that are no faults."""
+        return [step for step in self.steps if step.name not in (CRASH, LOSE)]
 
     @property
     def has_network(self) -> bool:
@@ -114,7 +145,7 @@ class Design:
     @property
     def variables(self) -> tuple[str, ...]:
         network = (NETWORK,) if self.has_network else ()
-        return (*self.sets, COUNT, *network)
+        return (*self.sets, *self.counters, *network)
 
     def step(self, name: str) -> Step:
         return next(step for step in self.steps if step.name == name)
@@ -137,6 +168,20 @@ class Mistake(Enum):
     FLAW_IN_RESULT = "flaw that shows in a result"
 
 
+class Memory(Enum):
+    """State that the spec lacks, and the code's use of it. The first two change no behaviour."""
+
+    STATISTICS = "counter that nothing reads"
+    CACHE = "cache that guards read"
+    STALE_CACHE = "cache left stale"
+    GUARD_COUNTS = "guard that yields to a counter"
+    GUARD_AFTER_REPEAT = "guard dropped after a repeat"
+    GUARD_ON_RETRY = "guard dropped on a retry"
+    EFFECT_AFTER_REPEAT = "effect dropped after a repeat"
+
+
+INVISIBLE = Memory.STATISTICS, Memory.CACHE
+
 Part = Condition | Effect | Answer
 
 
@@ -144,11 +189,13 @@ Part = Condition | Effect | Answer
 class Mutation:
     """A change of one step, in which `new` takes the place of `old`. None stands for nothing."""
 
-    mistake: Mistake
+    mistake: Mistake | Memory
     step: str
     old: Part | None = None
     new: Part | None = None
     pause: int | None = None
+    counted: str = ""
+    """The step whose repeats the code remembers."""
 
     def __str__(self) -> str:
         return f"{self.mistake.value} in {self.step}"
@@ -159,6 +206,10 @@ def mutated(design: Design, *mutations: Mutation) -> Design:
     for mutation in mutations:
         if mutation.mistake in (Mistake.FLAW_ON_DISK, Mistake.FLAW_IN_RESULT):
             design = _with_shadow(design, mutation)
+        elif mutation.mistake in (Memory.CACHE, Memory.STALE_CACHE):
+            design = _with_cache(design, mutation)
+        elif mutation.counted:
+            design = _with_history(design, mutation)
         else:
             design = design.with_step(_changed(design.step(mutation.step), mutation))
     return design
@@ -188,7 +239,7 @@ def _with_shadow(design: Design, mutation: Mutation) -> Design:
     steps = []
     for step in design.steps:
         copied = [effect for effect in step.effects if effect.variable == variable]
-        if step.name == mutation.step:
+        if step.name == mutation.step and mutation.mistake is not Memory.CACHE:
             copied.remove(mutation.old)
         effects = [*step.effects, *(replace(effect, variable=SHADOW) for effect in copied)]
         answer = step.answer
@@ -198,3 +249,38 @@ def _with_shadow(design: Design, mutation: Mutation) -> Design:
             answer = replace(answer, variable=SHADOW)
         steps.append(replace(step, effects=tuple(effects), answer=answer))
     return replace(design, sets=(*design.sets, SHADOW), steps=tuple(steps))
+
+
+def _with_cache(design: Design, mutation: Mutation) -> Design:
+    """Let guards read the second copy of a set."""
+
+    def cached(condition: Condition) -> Condition:
+        is_cached = reads(condition, mutation.old.variable)
+        return replace(condition, variable=SHADOW) if is_cached else condition
+
+    design = _with_shadow(design, mutation)
+    for step in design.own_steps:
+        guards = tuple(tuple(map(cached, guard)) for guard in step.guards)
+        design = design.with_step(replace(step, guards=guards))
+    return design
+
+
+def reads(condition: Condition, variable: str) -> bool:
+    """True if a condition is about this set alone."""
+    return isinstance(condition, Member | NoOther) and condition.variable == variable
+
+
+def _with_history(design: Design, mutation: Mutation) -> Design:
+    """Count a step, in all or for each item, so that the mutation's new part can depend on that."""
+    if mutation.old:
+        design = design.with_step(_changed(design.step(mutation.step), mutation))
+    if mutation.mistake in (Memory.STATISTICS, Memory.GUARD_COUNTS):
+        design = replace(design, counters=(COUNT, TALLY))
+        counting = (Effect(Verb.RAISE, TALLY),)
+    else:
+        design = replace(design, sets=(*design.sets, ONCE, TWICE))
+        counting = Effect(Verb.ADD, TWICE, only_if=Member(ONCE)), Effect(Verb.ADD, ONCE)
+    step = design.step(mutation.counted)
+    if mutation.mistake in (Memory.STATISTICS, Memory.GUARD_ON_RETRY):
+        return design.with_step(replace(step, early_effects=counting))
+    return design.with_step(replace(step, effects=(*counting, *step.effects)))

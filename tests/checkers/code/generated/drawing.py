@@ -10,6 +10,7 @@ from .designs import (
     COUNT,
     CRASH,
     HIGHEST_COUNT,
+    LOSE,
     NETWORK,
     Answer,
     Below,
@@ -26,8 +27,11 @@ from .designs import (
     Verb,
     mutated,
 )
+from .networks import LOSSY, NETWORKS, SET, Network
 from .search import RESULTS, Machine, Run
 
+FIRST_VARIED = 200
+"""Subjects before this one have a set for a network, and only plain code and adapters."""
 SETS = ("red", "green", "blue", "amber")
 _STEP_NAMES = ("enrol", "ship", "trim", "settle", "revoke")
 _FEWEST_STATES = 5
@@ -56,8 +60,10 @@ def subject_of(seed: int) -> Subject:
     random = Random(f"subject {seed}")
     theme = _THEMES[seed % len(_THEMES)]
     is_module = seed % 3 == 1 and theme != "result"  # An action of TLA+ has no result.
+    networks = (None, *NETWORKS) if seed >= FIRST_VARIED else (None,)
+    network = networks[seed % len(networks)]
     while True:
-        design = _design(random, has_answers=not is_module, has_crash=theme == "crash")
+        design = _design(random, network, has_answers=not is_module, has_crash=theme == "crash")
         spec = Machine(design)
         states = [state for state, _ in islice(spec.reachable(), _MOST_STATES + 1)]
         taken = {move.step for state in states for move, _, _ in spec.allowed(state)}
@@ -86,7 +92,7 @@ def subject_of(seed: int) -> Subject:
 
 def dropped_guards(design: Design) -> list[Mutation]:
     """The crash is left out, since its guard is about the world and not the code."""
-    steps = [step for step in design.steps if step.name != CRASH]
+    steps = design.own_steps
     return [Mutation(Mistake.GUARD_DROPPED, s.name, old) for s in steps for old in s.conditions]
 
 
@@ -107,12 +113,17 @@ def effects_of(design: Design) -> list[Effect]:
     return [*changes, Effect(Verb.RAISE, COUNT)]
 
 
-def _design(random: Random, *, has_answers: bool, has_crash: bool) -> Design:
-    """Items pass through a pipeline, to which chance adds conditions and effects."""
+def _design(
+    random: Random, network: Network | None, *, has_answers: bool, has_crash: bool
+) -> Design:
+    """Items pass through a pipeline, to which chance adds conditions and effects.
+
+    If no network is given, it may have a set of messages.
+    """
     items = ("item1", "item2")[: random.choice([1, 2, 2, 2])]
-    design = Design(items, SETS[: random.randint(3, 4)], ())
+    design = Design(items, SETS[: random.randint(3, 4)], (), network=network or SET)
     count = random.randint(3, 5)
-    receiver = random.randrange(1, count) if random.random() < 0.5 else None
+    receiver = random.randrange(1, count) if network or random.random() < 0.5 else None
     steps = []
     for place in range(count):
         kind = "deliver" if place == receiver else random.choice(["request", "action", "timeout"])
@@ -122,6 +133,8 @@ def _design(random: Random, *, has_answers: bool, has_crash: bool) -> Design:
         if has_answers and step.kind == "request" and random.random() < 0.7:
             step = replace(step, answer=Answer(random.choice([*design.sets, COUNT])))
         steps.append(step)
+    if network is LOSSY:
+        steps.append(Step(LOSE, "drop", (), ()))
     if has_crash or random.random() < 0.6:
         steps.append(_crash(random, design))
     return replace(design, steps=tuple(steps))

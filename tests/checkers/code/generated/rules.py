@@ -1,9 +1,13 @@
-"""Runs `ci`, `conform` and `replay --fixed` on a case, and holds their results to three rules.
+"""Runs `ci`, `conform` and `replay --fixed` on a case, and holds their results to these rules.
 
 1. Code that can break a claim in the instance, or whose allowed steps visibly differ there, fails
    or has a doubt that names the step. A doubt about time does not count.
 2. Right code never fails.
 3. Code that has a flaw is never cleared of it.
+4. A campaign during which the code has logged a state that breaks a claim never passes in silence.
+5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
+6. Faultless code with a right adapter has none of the doubts that only newer rules have.
+7. A pass reports a line as run if the code has logged it, and otherwise as not run.
 """
 
 from __future__ import annotations
@@ -22,18 +26,20 @@ from unittest.mock import patch
 from quorate import api
 from quorate.api import Status
 from quorate.harness import plain
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.tests.imports import forgetting
 
-from .cases import Case
+from .cases import NEWEST_RULES, AdapterMistake, Case
 from .designs import Mistake, Mutation, mutated
 from .drawing import Subject
+from .logs import LOG, read_log
 from .projects import IMPLEMENTATION, model_name, write_code, write_spec
 from .search import Move, Run
 from .specs import FLAW
 
 _TRACE_DIR = Path("quorate-traces")
 _ABOUT_TIME = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
+_BREAKS_A_CLAIM = "THE CODE BREAKS A CLAIM"
 _OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
 
 # The truth is about one instance, and right code may be wrong in a larger one. So a campaign first
@@ -49,6 +55,28 @@ class Ending(Enum):
     UNDECIDED = "is undecided"
     FAILED = "fails"
     ERROR = "ends in an error"
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The end of a command. It has no result if it has raised an exception."""
+
+    ending: Ending
+    said: str
+    result: api.Result | None = None
+
+    @property
+    def doubts(self) -> tuple[Omission, ...]:
+        return () if self.result is None else tuple(self.result.doubts)
+
+    @property
+    def holds(self) -> bool:
+        return self.result is not None and self.result.status is Status.HOLDS
+
+    @property
+    def is_silent(self) -> bool:
+        """True if it neither fails nor points at the mistake."""
+        return self.ending in (Ending.PASSED, Ending.UNDECIDED)
 
 
 @dataclass(frozen=True)
@@ -115,29 +143,34 @@ class Project:
 
     def attach(self, case: Case) -> None:
         write_code(Path(), case)
+        LOG.write_bytes(b"")
         shutil.rmtree(_TRACE_DIR, ignore_errors=True)
         if case.keeps_trace:
             _TRACE_DIR.mkdir()
             shutil.copy(self.unrepaired.path, _TRACE_DIR)
 
     def judge(self, case: Case) -> Finding:
-        ending, said = self._campaign(case, _SMALL_COUNTS)
-        may_yet_fail = ending is Ending.DOUBTED and case.is_split
-        if case.truth.is_harmful and (may_yet_fail or ending in (Ending.PASSED, Ending.UNDECIDED)):
-            ending, said = self._campaign(case, _DEFAULT_COUNTS)
+        outcome = self._campaign(case, _SMALL_COUNTS)
+        breaches = list(_log_breaches(case, outcome))
+        may_yet_fail = outcome.ending is Ending.DOUBTED and case.is_split
+        is_visible = case.truth.is_harmful and not case.has_wrong_adapter
+        if is_visible and (may_yet_fail or outcome.is_silent):
+            outcome = self._campaign(case, _DEFAULT_COUNTS)
+            breaches = breaches or list(_log_breaches(case, outcome))
         replayed = []
         if case.command == "ci" and self.subject.lists_flaw:
             replayed.append(self.flawed)
         if case.command == "ci" and case.keeps_trace:
             replayed.append(self.unrepaired)
-        breaches = [
-            *_campaign_breaches(case, ending, said, replayed),
+        breaches += [
+            *_campaign_breaches(case, outcome, replayed),
+            *_new_doubts(case, case.command, outcome),
             *self._replay_breaches(case, self.flawed, "replay of a flaw"),
             *self._replay_breaches(case, self.unrepaired, "replay from before a repair"),
         ]
-        return Finding(case, ending, tuple(breaches))
+        return Finding(case, outcome.ending, tuple(breaches))
 
-    def _campaign(self, case: Case, counts: str) -> tuple[Ending, str]:
+    def _campaign(self, case: Case, counts: str) -> Outcome:
         self.attach(case)
         with patch.dict(os.environ, QUORATE_COUNTS=counts):
             return _ended(case, api.ci if case.command == "ci" else self._conform)
@@ -147,12 +180,20 @@ class Project:
 
     def _replay_breaches(self, case: Case, trace: SavedTrace, command: str) -> Iterator[Breach]:
         has_flaw = case.has(trace.mistake, trace.run)
-        if not (has_flaw or case.is_right_along(trace.run)):
+        if not has_flaw and (case.has_wrong_adapter or not case.is_right_along(trace.run)):
             return  # No rule says how this replay is to end.
-        ending, said = _ended(
+        outcome = _ended(
             case, lambda: api.replay(trace.path, against=IMPLEMENTATION, fixed=True), clears=True
         )
-        if ending is Ending.ERROR or (ending is Ending.FAILED and not has_flaw):
+        ending = outcome.ending
+        said = outcome.said
+        yield from _new_doubts(case, command, outcome)
+        if case.has_wrong_adapter and ending is not Ending.ERROR:
+            # Older rules cannot stop here, since right code behind this adapter looks the same.
+            must_stop = case.is_strict and case.strict == NEWEST_RULES
+            if outcome.holds and (must_stop or not _names_the_adapter(case, outcome.result)):
+                yield Breach(3, command, "code with the flaw is cleared by its adapter", said)
+        elif ending is Ending.ERROR or (ending is Ending.FAILED and not has_flaw):
             yield _breach(3 if has_flaw else 2, command, ending, said)
         elif has_flaw and ending is Ending.PASSED:
             yield Breach(3, command, "code with the flaw is cleared", said)
@@ -168,9 +209,28 @@ def project_in(folder: Path, subject: Subject) -> Iterator[Project]:
         yield Project(subject)
 
 
-def _campaign_breaches(
-    case: Case, ending: Ending, said: str, traces: list[SavedTrace]
-) -> Iterator[Breach]:
+def _log_breaches(case: Case, outcome: Outcome) -> Iterator[Breach]:
+    log = read_log(case.subject.design)
+    if log.violations and outcome.is_silent and _BREAKS_A_CLAIM not in outcome.said:
+        what = f"code that broke a claim in the campaign {outcome.ending.value}"
+        yield Breach(4, case.command, what, f"{log.violations[0]}\n{outcome.said}")
+
+
+def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
+    if case.is_faultless:
+        for kind in sorted({doubt.kind.name for doubt in outcome.doubts if doubt.since}):
+            yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
+
+
+def _campaign_breaches(case: Case, outcome: Outcome, traces: list[SavedTrace]) -> Iterator[Breach]:
+    ending = outcome.ending
+    said = outcome.said
+    if case.has_wrong_adapter:
+        if case.adapter is AdapterMistake.NEVER_CALLS and outcome.holds:
+            ending = Ending.PASSED
+        if ending not in (Ending.FAILED, Ending.DOUBTED):
+            yield _breach(5, case.command, ending, said)
+        return
     if case.truth.is_harmful:
         if ending not in (Ending.FAILED, Ending.DOUBTED):
             yield _breach(1, case.command, ending, said)
@@ -178,29 +238,40 @@ def _campaign_breaches(
     is_right = case.is_right and all(case.is_right_along(trace.run) for trace in traces)
     if ending is Ending.ERROR or (ending is Ending.FAILED and is_right):
         yield _breach(2, case.command, ending, said)
-    elif is_right and "THE CODE BREAKS A CLAIM" in said:
+    elif is_right and _BREAKS_A_CLAIM in said:
         yield Breach(2, case.command, "right code is said to break a claim", said)
 
 
 def _breach(rule: int, command: str, ending: Ending, said: str) -> Breach:
-    code = {1: "harmful code", 2: "right code", 3: "code with the flaw"}[rule]
+    code = {1: "harmful code", 2: "right code", 3: "code with the flaw", 5: "a wrong adapter"}[rule]
     return Breach(rule, command, f"{code} {ending.value}", said)
 
 
-def _ended(case: Case, command, *, clears: bool = False) -> tuple[Ending, str]:
+def _ended(case: Case, command, *, clears: bool = False) -> Outcome:
     """Run a command. If its pass `clears` the code, no doubt makes up for that."""
     try:
         result = command()
     except Exception as error:  # noqa: BLE001 - one case must not end a run of thousands
-        return Ending.ERROR, repr(error)
-    said = str(result)
+        return Outcome(Ending.ERROR, repr(error))
+    names_the_mistake = _names_the_adapter if case.has_wrong_adapter else _names_a_culprit
     if result.status is Status.VIOLATED:
-        return Ending.FAILED, said
-    if result.status not in (Status.HOLDS, Status.INCONCLUSIVE):
-        return Ending.ERROR, said
-    if not clears and _names_a_culprit(case, result):
-        return Ending.DOUBTED, said
-    return Ending.PASSED if result.status is Status.HOLDS else Ending.UNDECIDED, said
+        ending = Ending.FAILED
+    elif result.status not in (Status.HOLDS, Status.INCONCLUSIVE):
+        ending = Ending.ERROR
+    elif not clears and names_the_mistake(case, result):
+        ending = Ending.DOUBTED
+    else:
+        ending = Ending.PASSED if result.status is Status.HOLDS else Ending.UNDECIDED
+    return Outcome(ending, str(result), result)
+
+
+def _names_the_adapter(case: Case, result: api.Result) -> bool:
+    names = {case.target}
+    if case.adapter is AdapterMistake.SWALLOWS:
+        names = {"TypeError"}
+    if case.adapter in (AdapterMistake.KEEPS_OBJECT, AdapterMistake.DROPS_NEW_OBJECT):
+        names.add("Server")
+    return bool(names & _words([doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]))
 
 
 def _names_a_culprit(case: Case, result: api.Result) -> bool:
@@ -210,5 +281,8 @@ def _names_a_culprit(case: Case, result: api.Result) -> bool:
     if not any(mutation.mistake in _OF_RESULTS for mutation in case.mutations):
         general.append(OmissionKind.UNCOMPARED_RESULT)
     doubts = [doubt for doubt in result.doubts if doubt.kind not in general]
-    words = {word for doubt in doubts for word in re.findall(r"\w+", str(doubt))}
-    return bool(words & case.culprits)
+    return bool(_words(doubts) & case.culprits)
+
+
+def _words(doubts: list[Omission]) -> set[str]:
+    return {word for doubt in doubts for word in re.findall(r"\w+", str(doubt))}

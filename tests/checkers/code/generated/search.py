@@ -1,19 +1,22 @@
 """The truth about a server, by a plain search that runs its text. It uses nothing of Quorate.
 
 Any step may be asked for at any time, but a message arrives only if it has been sent, and a crash
-comes only where the design allows one.
+comes only where the design allows one. Work in the background is done in place, since a step holds
+its lock until that work is done, and a crash ends all of it.
 """
 
 from __future__ import annotations
 
 from asyncio import Lock
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from types import SimpleNamespace, coroutine
 from typing import NamedTuple
 
-from .designs import CRASH, NETWORK, Claim, Condition, Design
+from .designs import CRASH, LOSE, NETWORK, Claim, Condition, Design
+from .networks import QUEUE
 from .servers import Style, condition_text, server_text
 
 REFUSED = "refused"
@@ -40,7 +43,7 @@ def _wait(seconds):
 
 
 @cache
-def _test(condition: Condition):
+def predicate_of(condition: Condition):
     return eval(f"lambda self, item: {condition_text(condition)}")
 
 
@@ -49,7 +52,7 @@ class Machine:
 
     def __init__(self, design: Design, style: Style = _AS_DESIGNED) -> None:
         module = {}
-        exec(server_text(design, style), module)
+        exec(server_text(design, replace(style, background=None)), module)
         module["sleep"] = _wait
         self.design = design
         self.is_async = style.is_async
@@ -72,7 +75,7 @@ class Machine:
     def holds(self, state: State, condition: Condition) -> bool:
         """True if a condition holds for every item."""
         values = SimpleNamespace(**self.shown(state, self.variables))
-        return all(_test(condition)(values, item) for item in self.design.items)
+        return all(predicate_of(condition)(values, item) for item in self.design.items)
 
     def moves(self, state: State) -> Iterator[Move]:
         """The steps that the world can ask for."""
@@ -81,9 +84,12 @@ class Machine:
                 if all(self.holds(state, condition) for condition in step.conditions):
                     yield Move(step.name)
                 continue
-            is_delivery = step.kind == "deliver"
-            sent = state[self.variables.index(NETWORK)] if is_delivery else self.design.items
+            sent = self._arriving(state) if step.takes_message else self.design.items
             yield from (Move(step.name, item) for item in self.design.items if item in sent)
+
+    def _arriving(self, state: State) -> Collection[str]:
+        sent = state[self.variables.index(NETWORK)]
+        return sent[:1] if self.design.network is QUEUE else sent
 
     def take(self, state: State, move: Move) -> tuple[State, object]:
         """The state after a whole step, and its result or `REFUSED`."""
@@ -143,7 +149,7 @@ class Machine:
 
     def overlapped(self, state: State) -> Iterator[tuple[Move, Move, State, tuple]]:
         """Each second step between the guards and the effects of a first one, and the outcome."""
-        moves = [move for move in self.moves(state) if move.item]
+        moves = [move for move in self.moves(state) if move.step not in (CRASH, LOSE)]
         for first in moves:
             if self.steps[first.step].pause != 0:
                 continue
@@ -171,8 +177,8 @@ class Machine:
                     queue.append(after)
 
     def _successors(self, state: State) -> Iterator[tuple[Run, State]]:
-        for move, after, _ in self.allowed(state):
-            yield (move,), after
+        for move in self.moves(state):  # Code may remember a step that it refuses.
+            yield (move,), self.take(state, move)[0]
         if self.is_async:
             for move, after in self.torn(state):
                 yield (move, Move(CRASH)), after
@@ -278,7 +284,7 @@ def _is_whole(
 
 def _has_lost_only_messages(seen: dict, wanted: dict) -> bool:
     return all(
-        value <= wanted[name] if name == NETWORK else value == wanted[name]
+        Counter(value) <= Counter(wanted[name]) if name == NETWORK else value == wanted[name]
         for name, value in seen.items()
     )
 

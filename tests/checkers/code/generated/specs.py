@@ -7,6 +7,7 @@ from textwrap import indent
 from .designs import (
     COUNT,
     HIGHEST_COUNT,
+    LOSE,
     NETWORK,
     Below,
     Condition,
@@ -20,6 +21,7 @@ from .designs import (
     Step,
     Verb,
 )
+from .networks import InClass, InModule
 from .servers import answer_text, condition_text
 
 FLAW = "careless"
@@ -27,9 +29,9 @@ FLAW = "careless"
 _CLASS_HEAD = f"""\
 from dataclasses import dataclass
 
-from quorate.language import Node, Nodes, Spec, flaw, invariant, require
+from quorate.language import Node, Nodes, Spec, each, flaw, invariant, require
 from quorate.language import action, crash, deliver, request, timeout
-from quorate.models.environment import UnorderedNetwork
+from quorate.models.environment import CountingNetwork, UnorderedNetwork
 
 
 @dataclass(frozen=True)
@@ -50,13 +52,17 @@ def _is_switched(flaw: Mutation, step: Step, part: Part) -> bool:
 
 def class_text(design: Design, flaw: Mutation) -> str:
     lines = [f"{name}: set[Node] = set()" for name in design.sets]
+    network = design.network.in_class
+    lines += network.declaration.splitlines()
     for step in design.steps:
+        if step.name == LOSE:  # The class inherits it.
+            continue
         lines += ["", f"@{step.kind}", _signature(step)]
-        lines += [indent(line, "    ") for line in _body(step, flaw) or ["pass"]]
+        lines += [indent(line, "    ") for line in _body(step, flaw, network) or ["pass"]]
     for claim in design.claims:
         lines += ["", "@invariant", f"def {claim.name}(self) -> bool:"]
         lines.append(f"    return all({condition_text(claim.condition)} for item in self.items)")
-    base = "UnorderedNetwork[Note]" if design.has_network else "Spec"
+    base = network.base if design.has_network else "Spec"
     return _CLASS_HEAD.format(base=base) + indent("\n".join(lines), "    ") + "\n"
 
 
@@ -66,28 +72,28 @@ def _signature(step: Step) -> str:
     return f"def {step.name}({parameters or 'self, item: Node'}) -> {returned}:"
 
 
-def _body(step: Step, flaw: Mutation) -> list[str]:
+def _body(step: Step, flaw: Mutation, network: InClass) -> list[str]:
     def switched(condition: Condition) -> str:
         text = condition_text(condition)
         return f"(self.{FLAW} or {text})" if _is_switched(flaw, step, condition) else text
 
-    lines = ["self.receive(message)", "item = message.to"] if step.kind == "deliver" else []
+    lines = [network.receive, "item = message.to"] if step.kind == "deliver" else []
     lines += [f"require({' and '.join(map(switched, guard))})" for guard in step.guards]
     for effect in step.effects:
         if _is_switched(flaw, step, effect):
-            lines += [f"if not self.{FLAW}:", f"    {_statement(effect)}"]
+            lines += [f"if not self.{FLAW}:", indent(_statement(effect, network), "    ")]
         else:
-            lines.append(_statement(effect))
+            lines.append(_statement(effect, network))
     if step.answer:
         lines.append(f"return {answer_text(step.answer)}")
     return lines
 
 
-def _statement(effect: Effect) -> str:
+def _statement(effect: Effect, network: InClass) -> str:
     target = f"self.{effect.variable}"
     match effect.verb:
         case Verb.ADD:
-            return "self.send(Note(item))" if effect.variable == NETWORK else f"{target}.add(item)"
+            return network.send if effect.variable == NETWORK else f"{target}.add(item)"
         case Verb.REMOVE:
             return f"{target}.discard(item)"
         case Verb.CLEAR:
@@ -98,10 +104,11 @@ def _statement(effect: Effect) -> str:
 
 def module_text(name: str, design: Design, flaw: Mutation, *, picks_messages: bool) -> str:
     """With `picks_messages`, `Next` takes a message from the network. Otherwise a guard does."""
-    initial = [f"{variable} = {_empty(variable)}" for variable in design.variables]
+    network = design.network.in_module
+    initial = [f"{variable} = {_empty(variable, network)}" for variable in design.variables]
     lines = [
         f"---- MODULE {name} ----",
-        "EXTENDS Naturals",
+        "EXTENDS Naturals" if design.network.is_set else "EXTENDS Naturals, Sequences",
         f"CONSTANTS Items, {FLAW}",
         f"VARIABLES {', '.join(design.variables)}",
         _definition("Init", "/\\", initial),
@@ -113,7 +120,7 @@ def module_text(name: str, design: Design, flaw: Mutation, *, picks_messages: bo
         if step.kind == "crash":
             head = step.name
             calls.append(head)
-        elif step.kind == "deliver" and picks_messages:
+        elif step.takes_message and picks_messages and design.network.is_set:
             head = f"{step.name}(message)"
             conjuncts = [conjunct.replace("item", "message.to") for conjunct in conjuncts[1:]]
             calls.append(f"\\E message \\in {NETWORK} : {head}")
@@ -144,11 +151,12 @@ def _conjuncts(design: Design, step: Step, flaw: Mutation) -> list[str]:
 
     guards = ["(" + " /\\ ".join(map(switched, guard)) + ")" for guard in step.guards]
     values = {}
-    if step.kind == "deliver":
-        guards.insert(0, f"[to |-> item] \\in {NETWORK}")
-        values[NETWORK] = f"{NETWORK} \\ {{[to |-> item]}}"
+    network = design.network.in_module
+    if step.takes_message:
+        guards.insert(0, network.can_arrive)
+        values[NETWORK] = network.after_receive
     for effect in step.effects:
-        value = _value(effect)
+        value = _value(effect, network)
         if _is_switched(flaw, step, effect):
             value = f"IF {FLAW} THEN {effect.variable} ELSE {value}"
         values[effect.variable] = value
@@ -170,18 +178,18 @@ def _formula(condition: Condition) -> str:
             return "(" + " \\/ ".join(map(_formula, options)) + ")"
 
 
-def _value(effect: Effect) -> str:
+def _value(effect: Effect, network: InModule) -> str:
     variable = effect.variable
     match effect.verb:
         case Verb.ADD:
-            return f"{variable} \\cup {{{'[to |-> item]' if variable == NETWORK else 'item'}}}"
+            return network.after_send if variable == NETWORK else f"{variable} \\cup {{item}}"
         case Verb.REMOVE:
             return f"{variable} \\ {{item}}"
         case Verb.CLEAR:
-            return _empty(variable)
+            return _empty(variable, network)
         case Verb.RAISE:
             return f"IF {COUNT} < {HIGHEST_COUNT} THEN {COUNT} + 1 ELSE {COUNT}"
 
 
-def _empty(variable: str) -> str:
-    return "0" if variable == COUNT else "{}"
+def _empty(variable: str, network: InModule) -> str:
+    return {COUNT: "0", NETWORK: network.empty}.get(variable, "{}")

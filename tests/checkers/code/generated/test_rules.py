@@ -10,9 +10,10 @@ import pytest
 
 from quorate import api
 from quorate.tests.checkers.code.generated import rules
-from quorate.tests.checkers.code.generated.cases import ATTACHMENTS, case_of
+from quorate.tests.checkers.code.generated.cases import ATTACHMENTS
 from quorate.tests.checkers.code.generated.designs import Mistake
 from quorate.tests.checkers.code.generated.rules import Ending, project_in
+from quorate.tests.checkers.code.generated.sampling import case_of
 
 SAMPLE = [(26, 28, 34, 47), (51, 52, 55, 64, 69), (160, 165, 172), (1172,), (1246,)]
 
