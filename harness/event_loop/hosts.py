@@ -21,7 +21,7 @@ from .frames import await_chain, caller
 from .resources import Point, PointKind, Resource
 from .scheduler import TASK_GROUP, HostDied, Scheduler, TaskGroup
 from .set_order import NumberedFuture
-from .threaded import threads
+from .threaded import pools, threads
 
 __tracebackhide__ = True  # for pytest
 
@@ -122,17 +122,17 @@ class Hosts:
 
         With `jobs_run`, the jobs that its tasks have just handed to threads win the race.
         """
-        self.freeze(host)
+        self.freeze(host, jobs_run=jobs_run)
         self.frozen.discard(host.name)
         for socket in self._sockets_of(host):
             socket.last_fd = socket.fileno()
             Context().run(socket.close)
         if host.is_called:
-            self._abandon_tasks(host, jobs_run=jobs_run)
+            self._abandon_tasks(host)
             self._free_thread_locks()
         return "".join(resource.release(host) for resource in self.resources)
 
-    def freeze(self, host: TaskGroup) -> None:
+    def freeze(self, host: TaskGroup, *, jobs_run: bool = False) -> None:
         """Begin a crash: the host's code stands still, but nobody can notice that yet."""
         loop = self._loop
         host.dead = True
@@ -150,6 +150,8 @@ class Hosts:
                     timer.cancel()
             self._stop_polling(host)
             self._stop_threads(host)
+        if host.is_called:
+            pools.kill_jobs(loop.threads, host, may_begin=jobs_run)
 
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Let a dead host lose what it has not synced: see `Resource.lose_power`."""
@@ -173,7 +175,7 @@ class Hosts:
                     loop._remove_writer(key.fd)
 
     def _stop_threads(self, host: TaskGroup) -> None:
-        """Stop the host's own threads. A job is like a request that was sent, and goes on."""
+        """Stop the host's own threads, and in a threaded service those that run its jobs."""
         service = self._loop.threads.service
         for thread in self._loop.threads.alive.values():
             if thread.group is not host or not thread.name or thread is threads.local.thread:
@@ -190,15 +192,13 @@ class Hosts:
                 with suppress(RuntimeError):  # it is free already
                     lock.release()
 
-    def _abandon_tasks(self, host: TaskGroup, *, jobs_run: bool) -> None:
+    def _abandon_tasks(self, host: TaskGroup) -> None:
         """Let the host's tasks look cancelled to those who wait for them, and free their locks."""
         loop = self._loop
         running = threads.local.thread.task if threads.local.thread else running_actor()
         tasks = [x for x in loop.tasks if x.group is host and not x.done() and x is not running]
         detach(loop, tasks)
         for task in tasks:
-            if not jobs_run:
-                loop.threads.dropped.add(task.label)
             if type(task._fut_waiter) in (asyncio.Future, NumberedFuture):
                 _abandon(loop, task._fut_waiter)
         for task in tasks:

@@ -51,7 +51,7 @@ from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
-from .threaded import native, switching, threads
+from .threaded import native, pools, switching, threads
 from .threaded.affinity import affinity_functions
 from .threaded.tracing import untraced
 from .unretrieved import GATHERING_FUTURE, init_gathering
@@ -131,8 +131,8 @@ def _install() -> None:
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
         (threading.Thread, "start", threads.start),
         (threading.Thread, "join", threads.join),
-        (ThreadPoolExecutor, "submit", threads.submit),
-        (LOGGER, "exception", partial(threads.log_callback, LOGGER.exception)),
+        (ThreadPoolExecutor, "submit", pools.submit),
+        (LOGGER, "exception", partial(pools.log_callback, LOGGER.exception)),
         (random.Random, "seed", _seeded),
         (asyncio.Lock, "acquire", hosts.acquire),
         (GATHERING_FUTURE, "__init__", init_gathering),

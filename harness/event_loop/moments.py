@@ -20,13 +20,17 @@ from .frames import Line, await_stack, is_database_frame, program_frames
 from .hosts import detach, host_of, task_of
 from .loop import SimulatedLoop
 from .resources import Moment, Point, PointKind
-from .scheduler import NEVER, TaskGroup
+from .scheduler import NEVER, SLACK, TaskGroup
 from .servers.connections import RoundTrip, ServerConnection
-from .threaded.threads import ScheduledThread, wait
+from .threaded.threads import PoolJob, ScheduledThread, local, wait
 
 REQUESTS = "requests"
 COMMITTED = "committed requests"
 """The names under which the moments before requests, and those after commits, are counted."""
+SLOW_JOBS = "awaits during slow jobs"
+"""The name for the moments of a run in which the loop overtakes the jobs of pools."""
+_SLOWEST = 0.05  # seconds from the start of a step, in which its timers overtake slow jobs
+_INSTANT = 5 * SLACK
 
 
 class TripStop(NamedTuple):
@@ -77,6 +81,16 @@ class StepMoments:
         self._stops = deque[TripStop]()
         self._kept = deque[TripStop]()
         self._trips = Counter[str]()
+        self._on_work = loop.threads.on_work
+        self._older_jobs = {*loop.threads.jobs.values()}
+        self._slow_until = loop.scheduler.now + _SLOWEST
+        self._lagging: set[PoolJob] = set()
+        self._holds_jobs = False
+        self.slows_jobs = False
+        """If True, jobs wait as they begin and sync, and only the ends of those waits count."""
+        self.has_jobs = False
+        self.has_work_beside_jobs = False
+        """True if a task, a timer or another job could have overtaken a job."""
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
@@ -87,12 +101,15 @@ class StepMoments:
             self._service.at_moment = self._stop
         else:
             self._loop.threads.around = self._run_thread
+            self._loop.threads.on_work = self._before_work
 
     def end(self) -> None:
         """Stop counting."""
         self._loop.before_turn = self._outer
         self._loop.threads.around = self._around
+        self._loop.threads.on_work = self._on_work
         self._stopped.clear()
+        self._lagging.clear()
         if self._service is not None:
             self._service.at_moment = None
         self._loop.servers.gate = None
@@ -182,6 +199,37 @@ class StepMoments:
             self.has_run = True
             self._loop.call_soon(int, context=Context())
 
+    def _before_work(self) -> None:
+        """Let the step's other work go first if jobs are slow. Otherwise a job always wins."""
+        loop = self._loop
+        job = local.thread.job if local.thread else None
+        if job is None or loop.threads.is_main_waiting:
+            return
+        times = (timer.when() for timer in self._new_timers() if not timer.cancelled())
+        soon = [when - loop.scheduler.now for when in times if when < self._slow_until]
+        jobs = loop.threads.jobs.items()
+        unfinished = [other for future, other in jobs if future._state in ("PENDING", "RUNNING")]
+        later = len(unfinished) - unfinished.index(job) - 1
+        self.has_jobs = True
+        self.has_work_beside_jobs |= bool(loop._ready or soon or later)
+        if self.slows_jobs:
+            self._lag(job, max([0, *soon]) + _INSTANT * (1 + later))
+
+    def _lag(self, job: PoolJob, seconds: float) -> None:
+        """Keep a job's thread for some time, and then for a moment."""
+        scheduler = self._loop.scheduler
+        wait(scheduler, lambda: False, seconds)
+        if self._loop.before_turn == self._before_turn:
+            self._lagging.add(job)
+            self.has_run = True
+            asyncio.BaseEventLoop.call_soon_threadsafe(self._loop, int, context=Context())
+
+        def may_go_on() -> bool:
+            is_kept = job in self._lagging or self._holds_jobs
+            return not is_kept or self._loop.threads.is_main_waiting
+
+        wait(scheduler, may_go_on, None)
+
     def _has_callback_run(self) -> bool:
         """True if a declared host's timer has called its code since the last turn."""
         has_run = any(not (x._scheduled or x.cancelled()) for x in list[Any](self._callbacks))
@@ -236,6 +284,7 @@ class StepMoments:
             self._reach(is_within_turn=False)
             self.has_run = bool(due)
         self._stopped.clear()
+        self._lagging.clear()
         ready = self._loop._ready
         turns = [at for at, handle in enumerate(ready) if task_of(handle) in due]
         for at in reversed(turns[1:]):
@@ -255,9 +304,11 @@ class StepMoments:
     def _reach(self, *, is_within_turn: bool) -> None:
         if self._loop.servers.is_used and not self._stopped and self._is_in_drivers():
             return
+        if self.slows_jobs and not self._lagging:
+            return
         self._count = self._count + 1
         self.is_within_turn = is_within_turn
-        self._tell(Moment(number=self._count))
+        self._tell(Moment(SLOW_JOBS if self.slows_jobs else "", self._count))
 
     def _is_in_drivers(self) -> bool:
         """True if the step waits for a server, and none of its tasks goes on elsewhere."""
@@ -311,6 +362,7 @@ class StepMoments:
         for timer in self._new_timers():
             if not _is_sleep(timer):
                 timer.cancel()
+        self._holds_jobs = True
         self._held |= dict.fromkeys(working)
         self._keep_stop()
 
@@ -320,10 +372,14 @@ class StepMoments:
         return bool(self._held)
 
     def kill(self) -> None:
-        """Crash a host that has the working tasks and threads, and the step's new sockets."""
+        """Crash a host that has the working tasks and threads, and the step's jobs and sockets."""
         host = TaskGroup("the node", is_called=True)
         self.hold()
         self.give_held_to(host)
+        owners = {worker.label for worker in self._held}
+        for job in self._loop.threads.jobs.values():
+            if job not in self._older_jobs or job.owner in owners:
+                job.host = host
         for fd, socket in self._loop.network.open.items():
             if fd not in self._sockets:
                 socket.group = host
@@ -333,6 +389,7 @@ class StepMoments:
         """Make the tasks and threads that are held a host's, so that they die with it."""
         for held in self._held:
             held.group = host
+        self._holds_jobs = False
         self.let_go()
 
     def has_work(self, within: float, besides: Collection[object] = ()) -> bool:

@@ -69,13 +69,19 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     )
 
 
+def _distinct(omissions: Iterable[Omission]) -> list[Omission]:
+    """Each omission once. One that the oldest rules have too is not repeated with a version."""
+    every = dict.fromkeys(omissions)
+    return [x for x in every if not (x.since and replace(x, since="") in every)]
+
+
 def merged(omissions: Iterable[Omission]) -> list[Omission]:
     """Make one omission of those whose subjects form a list, at its first place in the project.
 
     The list names each thing once.
     """
     groups: dict[Omission, list[Omission]] = {}
-    for one in dict.fromkeys(omissions):
+    for one in _distinct(omissions):
         is_listed = one.kind.template != "{}" and not one.detail
         key = replace(one, subject="", place=None) if is_listed else one
         groups.setdefault(key, []).append(one)
@@ -142,7 +148,7 @@ def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[s
 def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
     """The keys `doubts` and `limits`, which the JSON object of every command has."""
     keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
-    for one in dict.fromkeys(omissions):
+    for one in _distinct(omissions):
         keys["doubts" if one.is_doubt else "limits"].append(
             {
                 "kind": one.kind.name.lower(),

@@ -16,11 +16,10 @@ import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from traceback import walk_tb
 from typing import Any, TypeVar
 
 from quorate.support.coverage_py.tracing import ALREADY_RUNNING
@@ -34,8 +33,6 @@ from ..frames import (
     innermost_line,
     is_pool_worker,
     line_and_library,
-    program_lines,
-    responsible_line,
     thread_stack,
 )
 from ..schedule import LATE, ScheduleDecision
@@ -62,7 +59,6 @@ T = TypeVar("T")
 
 _start = threading.Thread.start
 _join = threading.Thread.join
-_submit = ThreadPoolExecutor.submit
 _clock = time.monotonic
 _BLOCKED = 0.9  # seconds
 _UNWINDING = 1.0  # seconds for each thread to end, once one has blocked
@@ -99,6 +95,17 @@ class ThreadedService:
     """The thread that has last taken each lock."""
 
 
+class PoolJob:
+    """A job that the task or thread named `owner` has given to a pool."""
+
+    def __init__(self, owner: str, host: TaskGroup | None) -> None:
+        self.owner = owner
+        self.host = host
+        self.may_begin = True
+        self.is_killed = False
+        """True once its host has crashed. It is unwound where it would go on from a wait."""
+
+
 def _take_no_time() -> None:
     """Has a name, so that the reduction of orders can know that it touches nothing."""
 
@@ -110,12 +117,10 @@ class ThreadScheduler:
         self.scheduler = scheduler
         self.raised = raised
         self.alive: dict[threading.Thread, ScheduledThread] = {}
-        self.jobs: list[Future[Any]] = []
+        self.jobs: dict[Future[Any], PoolJob] = {}
         self.unheeded: dict[Future[Any], tuple[str, TaskGroup | None]] = {}
         """The jobs, with name and group, that may fail and that nobody has asked for a result."""
         self.started: dict[str, None] = {}
-        self.dropped: set[str] = set()
-        """The tasks that were killed with their process. Their jobs no longer begin."""
         self.running: ScheduledThread | None = None
         self.pooling = self.ended = False
         self.hook = threading.excepthook
@@ -311,6 +316,8 @@ class ScheduledThread(Contender):
         """True if it stands still until the run ends."""
         self.started_at = "", 0
         """The program's file and line that have submitted its job."""
+        self.job: PoolJob | None = None
+        """The job whose function it is in."""
         self.task: object = None
         """The task for which it calls a session."""
         self.errand: Callable[[], None] | None = None
@@ -405,6 +412,8 @@ class ScheduledThread(Contender):
             if self._exits > _SWALLOWED_EXITS:
                 _exit_from_handler()
             raise SystemExit
+        if self.job is not None and self.job.is_killed and not _is_restoring_lock():
+            raise HostDied
 
     def stack(self) -> list[Line]:
         """The lines at which it stands, outermost first."""
@@ -554,8 +563,12 @@ def _mortal_host() -> TaskGroup | None:
     thread = local.thread
     if group is None or group.before_wait is None or (thread is not None and not thread.name):
         return None
-    callers = {frame.f_code.co_name for frame, _ in thread_stack(sys._getframe())[-8:]}
-    return group if callers.isdisjoint(("_acquire_restore", "_restore")) else None
+    return None if _is_restoring_lock() else group
+
+
+def _is_restoring_lock() -> bool:
+    callers = {frame.f_code.co_name for frame, _ in thread_stack(sys._getframe(1))[-8:]}
+    return not callers.isdisjoint(("_acquire_restore", "_restore"))
 
 
 def _has_come_or_died(until: Callable[[], object], host: TaskGroup) -> object:
@@ -689,66 +702,6 @@ def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = N
         scheduler.escape("it waits for a thread that began before the run")
     else:
         _join(real)
-
-
-class _PoolThreads(dict[threading.Thread, None]):
-    """A pool joins its threads in the order of a set, which goes by their addresses."""
-
-    add = dict.setdefault
-
-
-def submit(
-    scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
-) -> Future[Any]:
-    """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
-    threads = local.threads
-    owner = actor()
-    side = current_group()
-    name = scheduler.numbered(f"{owner} job ")
-    function = scheduler.faults.hosted_call(function)
-    line = responsible_line(local.thread)
-
-    def job() -> Any:
-        thread = local.thread
-        assert thread is not None
-        thread.name = name
-        thread.label = name
-        thread.actor = owner
-        thread.group = side
-        thread.started_at = line
-        try:
-            if threads.stepwise is None:  # else the operations on its future are points
-                thread.pause("runs")
-            threads.on_work()
-            return None if owner in threads.dropped else function(*args, **options)
-        finally:
-            threads.on_work()
-            if not threads.ended and threads.stepwise is None:
-                thread.pause("is reported done", acts=False)
-            thread.name = ""
-
-    if not any(thread in threads.alive for thread in pool._threads):  # it may be older than the run
-        pool._threads = _PoolThreads()
-        pool._idle_semaphore = threading.Semaphore(0)
-        pool._work_queue = sys.modules["queue"].SimpleQueue()
-    threads.pooling = True
-    try:
-        future = _submit(pool, job)
-    finally:
-        threads.pooling = False
-    for submitted in threads.jobs:
-        if submitted.done() and submitted._exception is None:
-            threads.unheeded.pop(submitted, None)  # its result is to be freed
-    threads.jobs = [*(job for job in threads.jobs if not job.done()), future]
-    threads.unheeded[future] = name, side
-    return future
-
-
-def log_callback(log: Callable[..., None], _: Scheduler, *args: Any) -> None:
-    """`log` the exception of a future's callback, and report it if it is the program's."""
-    log(*args)
-    if (error := sys.exception()) and program_lines([*walk_tb(error.__traceback__)]):
-        local.threads.raised("a callback", error)
 
 
 class SimulatedLock:

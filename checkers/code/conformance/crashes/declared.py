@@ -30,6 +30,7 @@ from ..probes.probes import (
     StepProbe,
     UnsplitWaits,
     await_moment,
+    can_overtake_job,
     is_programs_call,
     point_moment,
     profiling,
@@ -64,7 +65,7 @@ class DeclaredHosts:
         self._dead = [hosts.lives[name] for name in self._names if name in hosts.lives]
         self._jobs_run = lone.moments.is_within_turn
         for host in self._dead:
-            hosts.freeze(host)
+            hosts.freeze(host, jobs_run=self._jobs_run)
         if self._dead and self._may_hear_more(lone):
             self._waiting.enter_context(self._points.without_aftermath())
             self._is_complete = False
@@ -181,6 +182,7 @@ class HostProber:
         points: CrashPoints | None = driver.points
         watching = points.watching(self._at_point) if points else nullcontext()
         unsplit = UnsplitWaits(driver, self._lone)
+        self._lone.moments.slows_jobs = case.has_slow_jobs
         with watching, profiling(driver, self._profile):
             await self._lone.run()
         self._end_stretch()
@@ -209,6 +211,7 @@ class HostProber:
             has_unowned_work=self._has_unowned_work,
             has_too_many_points=too_many or len(trips or plain) > MOST_AWAITS,
             has_unsplit_wait=unsplit.are_found,
+            can_overtake_job=can_overtake_job(case, self._lone),
         )
 
     def _moments(

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from quorate.harness.adapter import CancellableAdapter, StepRefused
 from quorate.harness.assumptions import Assumptions
+from quorate.harness.event_loop.moments import SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
@@ -282,6 +283,15 @@ class CrashTester(CaseRunner):
     # -- in the workers ----------------------------------------------------------------------------
 
     def _probed(self, case: OverlapCase) -> tuple[StepProbe | None, AbortReason | None]:
+        """Probe with jobs that take no time and, if that can matter, again with slow ones."""
+        probe, ending = self._probed_once(replace(case, moment=Moment()))
+        if probe and probe.is_theirs and probe.can_overtake_job and case.fault == CRASH:
+            slow, _ = self._probed_once(replace(case, moment=Moment(SLOW_JOBS)))
+            more = [x for x in slow.moments if x.at.resource == SLOW_JOBS] if slow else []
+            probe = replace(probe, moments=(*probe.moments, *more))
+        return probe, ending
+
+    def _probed_once(self, case: OverlapCase) -> tuple[StepProbe | None, AbortReason | None]:
         """Probe by the declared hosts. A session may declare its first one as late as the step."""
         step, *then = self._paths.lane(case.states[-1], (case.steps[0], *case.then))
         has_hosts = False
@@ -376,7 +386,7 @@ class CrashTester(CaseRunner):
             begun = list[FaultTrial]()
             test = partial(self._test, replace(case, loss=loss), begun=begun.append)
             is_judged, ending = self._ran(case, test)
-            struck.doubts.extend(doubt for trial in begun for doubt in trial.doubts)
+            struck.doubts.extend(_dated(doubt, case) for trial in begun for doubt in trial.doubts)
             if begun and begun[-1].is_void:
                 return
             point = begun[-1].point_kind if begun else None
@@ -485,10 +495,19 @@ def _guesses(results: Results, plan: CampaignPlan) -> Iterator[Omission]:
             yield OmissionKind.INFERRED_NODE.of(f"{node} in {crash}")
 
 
+def _dated(doubt: Omission, case: OverlapCase) -> Omission:
+    """A doubt with the version that has added its kind of case."""
+    return replace(doubt, since="0.4") if case.has_slow_jobs else doubt
+
+
 def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
     """The doubts of the trials, and those about the points of an inferred node."""
-    unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
-    yield from (OmissionKind.UNJUDGED_FAULT.of(*pair) for pair in unjudged.items())
+    unjudged = {}
+    for case, run in sorted(runs, key=lambda pair: not pair[0].has_slow_jobs):
+        if run.ending in _UNJUDGED:
+            action = case.steps[0].action
+            unjudged[action] = _dated(OmissionKind.UNJUDGED_FAULT.of(action, run.text), case)
+    yield from unjudged.values()
     for case, struck in results:
         action = case.steps[0].action
         yield from struck.doubts

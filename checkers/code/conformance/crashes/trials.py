@@ -178,6 +178,7 @@ class FaultTrial(ABC):
     async def _until_struck(self) -> None:
         if self._points is not None:
             self._points.die_at(self.case.moment, partial(self._at, self.case.moment), self._look)
+        self._lone.moments.slows_jobs = self.case.has_slow_jobs
         running = self.driver.spawn(self._lone.run(), "the step")
         await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
         if not self._struck.done():
@@ -191,9 +192,10 @@ class FaultTrial(ABC):
     def _look(self) -> Named:
         """The state in the middle of a turn. The lines of `project` stay out of the timeline."""
         scheduler = self.driver.loop.scheduler
+        was_fault_free = scheduler.fault_free
         scheduler.fault_free = True
         shown = projected(self.driver.session)
-        scheduler.fault_free = False
+        scheduler.fault_free = was_fault_free
         return shown
 
     def _at(self, moment: Moment) -> None:
@@ -218,6 +220,8 @@ class FaultTrial(ABC):
         place = f" (at {calls})" if places else ""
         if self._point is not None:
             place = f", {self._point.text}"
+        if self.case.has_slow_jobs:
+            place += ", while a job of a thread pool is unfinished"
         when = "after the answer to" if self._is_answered else "in the middle of"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 

@@ -24,6 +24,7 @@ from quorate.harness.lockstep.line_tracing import projection_now
 from quorate.harness.user_errors import is_own
 from quorate.traces.partial_states import Named
 
+from ..runner.cases import OverlapCase
 from ..runner.scheduled import LoneStep
 from .power_loss import OwnedFiles
 
@@ -89,6 +90,12 @@ class StepProbe:
     has_unowned_work: bool = False
     has_too_many_points: bool = False
     has_unsplit_wait: bool = False
+    can_overtake_job: bool = False
+
+
+def can_overtake_job(case: OverlapCase, lone: LoneStep) -> bool:
+    """True if the step itself, or a second one, can act while a job of a pool is unfinished."""
+    return lone.moments.has_jobs if case.lanes[1:] else lone.moments.has_work_beside_jobs
 
 
 def await_moment(lone: LoneStep, at: Moment, last: StepMoment | None) -> StepMoment:
@@ -241,7 +248,7 @@ def projected(session: Any) -> Named:
     """The state in the middle of a turn of the loop; empty if the session has none to show."""
     scheduled = threads.local.threads
     try:
-        with scheduled.peeking() if scheduled.service else nullcontext():
+        with scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext():
             return cast(Named, quick_copy(dict(projection_now(session))))
     except Exception:  # noqa: BLE001 - whatever the adapter raises
         return {}

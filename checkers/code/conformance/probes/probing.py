@@ -51,6 +51,7 @@ from .probes import (
     StepProbe,
     UnsplitWaits,
     await_moment,
+    can_overtake_job,
     is_programs_call,
     point_moment,
     profiling,
@@ -185,6 +186,7 @@ class StepProber:
         own = _CallWatcher(driver)
         self._keeps_last = True
         waits = UnsplitWaits(driver, self._lone)
+        self._lone.moments.slows_jobs = case.has_slow_jobs
         with own.watching(lambda: self._lone.task), FileUse(driver, self._note_write) as step_use:
             await self._lone.run()
         self._frames.clear()  # Their variables may hold locks, as a cursor does.
@@ -227,6 +229,7 @@ class StepProber:
             inferred=InferredNode(_names(classes), files, unsplit, node.is_holder, skips_points),
             has_too_many_points=too_many,
             has_unsplit_wait=waits.are_found,
+            can_overtake_job=can_overtake_job(case, self._lone),
         )
 
     async def _node(

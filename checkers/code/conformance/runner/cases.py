@@ -8,7 +8,7 @@ from functools import lru_cache
 from operator import methodcaller
 from typing import NamedTuple
 
-from quorate.harness.event_loop.moments import REQUESTS
+from quorate.harness.event_loop.moments import REQUESTS, SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.schedule import CRASH
 from quorate.harness.history import History
@@ -99,6 +99,11 @@ class OverlapCase:
         """The moment of the first step at which the others begin."""
         is_at_request = self.moment.resource in (IN_TURN, PAUSED)
         return Moment(REQUESTS, self.moment.number) if is_at_request else self.moment
+
+    @property
+    def has_slow_jobs(self) -> bool:
+        """True if its moment comes only if the jobs of pools take time."""
+        return self.moment.resource == SLOW_JOBS
 
     @property
     def is_of_restart(self) -> bool:

@@ -14,13 +14,13 @@ from contextvars import Context
 from functools import partial
 
 from quorate.harness.event_loop.files import FILES
-from quorate.harness.event_loop.frames import program_frames
+from quorate.harness.event_loop.frames import program_frames, program_lines
 from quorate.harness.event_loop.hosts import running_actor
 from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.scheduler import HostDied, TaskGroup
 from quorate.harness.event_loop.servers.connections import SERVERS
 from quorate.harness.event_loop.sessions import SessionDriver
-from quorate.harness.event_loop.threaded.threads import current_group
+from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
 from quorate.harness.user_errors import is_adapters_frame
 from quorate.traces.partial_states import Named
 
@@ -120,13 +120,23 @@ class CrashPoints:
         `look` returns the state.
         """
         loop = self._loop
+        around = loop.threads.around
+
+        def note_changes(last: Named) -> None:
+            self.unwinding_changed |= {name for name, x in look().items() if last.get(name, x) != x}
+
+        def run_thread(thread: ScheduledThread, run: Callable[[], None]) -> None:
+            is_unwound = thread.job and thread.job.is_killed and program_lines(thread.stack())
+            last = look() if is_unwound and not loop.servers.is_used else {}
+            around(thread, run)
+            if last:
+                note_changes(last)
 
         def unwound(last: Named, due: set[int]) -> None:
             self.undeclared.dead = False  # It also stands for the code that survives.
             self.end()
             self.aftermath = [x for x in self._under_way() if id(x) not in due]
-            now = look().items()
-            self.unwinding_changed = {name for name, x in now if last.get(name, x) != x}
+            note_changes(last)
             strike()
 
         def reach(moment: Moment, host: TaskGroup, point: Point) -> None:
@@ -142,6 +152,7 @@ class CrashPoints:
             loop._ready.appendleft(asyncio.Handle(then, (), loop, Context()))
             raise HostDied
 
+        loop.threads.around = run_thread
         self.begin(reach)
 
     def _under_way(self) -> list[object]:

@@ -1,0 +1,91 @@
+"""The jobs of thread pools: their way to a scheduled thread, and their end in a crash."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from traceback import walk_tb
+from typing import Any
+
+from ..frames import program_lines, responsible_line
+from ..scheduler import Scheduler, TaskGroup
+from .threads import PoolJob, ThreadScheduler, actor, current_group, local
+
+_submit = ThreadPoolExecutor.submit
+
+
+class _PoolThreads(dict[threading.Thread, None]):
+    """A pool joins its threads in the order of a set, which goes by their addresses."""
+
+    add = dict.setdefault
+
+
+def submit(
+    scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
+) -> Future[Any]:
+    """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
+    threads = local.threads
+    owner = actor()
+    side = current_group()
+    name = scheduler.numbered(f"{owner} job ")
+    function = scheduler.faults.hosted_call(function)
+    state = PoolJob(owner, side)
+    line = responsible_line(local.thread)
+
+    def job() -> Any:
+        thread = local.thread
+        assert thread is not None
+        thread.name = name
+        thread.label = name
+        thread.actor = owner
+        thread.group = side
+        thread.started_at = line
+        try:
+            if threads.stepwise is None:  # else the operations on its future are points
+                thread.pause("runs")
+            if not state.may_begin:
+                return None
+            thread.job = state
+            threads.on_work()
+            return function(*args, **options)
+        finally:
+            thread.job = None
+            threads.on_work()
+            if not threads.ended and threads.stepwise is None:
+                thread.pause("is reported done", acts=False)
+            thread.name = ""
+
+    if not any(thread in threads.alive for thread in pool._threads):  # it may be older than the run
+        pool._threads = _PoolThreads()
+        pool._idle_semaphore = threading.Semaphore(0)
+        pool._work_queue = sys.modules["queue"].SimpleQueue()
+    threads.pooling = True
+    try:
+        future = _submit(pool, job)
+    finally:
+        threads.pooling = False
+    for submitted in threads.jobs:
+        if submitted.done() and submitted._exception is None:
+            threads.unheeded.pop(submitted, None)  # its result is to be freed
+    threads.jobs = dict(entry for entry in threads.jobs.items() if not entry[0].done())
+    threads.jobs[future] = state
+    threads.unheeded[future] = name, side
+    return future
+
+
+def log_callback(log: Callable[..., None], _: Scheduler, *args: Any) -> None:
+    """`log` the exception of a future's callback, and report it if it is the program's."""
+    log(*args)
+    if (error := sys.exception()) and program_lines([*walk_tb(error.__traceback__)]):
+        local.threads.raised("a callback", error)
+
+
+def kill_jobs(threads: ThreadScheduler, host: TaskGroup, *, may_begin: bool) -> None:
+    """End a host's jobs, and tell nobody. Their workers stay, since hosts may share a pool."""
+    for future, job in threads.jobs.items():
+        if job.host is host and not future.done():
+            job.is_killed = True
+            job.may_begin = may_begin
+            vars(future)["_done_callbacks"].clear()
