@@ -11,7 +11,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from quorate.checkers.code.modules import OURS, imported_by, is_code
+from quorate.harness.evidence.modules import OURS, imported_by, is_code
 from quorate.language.base.sources import module_file
 from quorate.support.files import from_here
 from quorate.support.omissions import Omission, OmissionKind

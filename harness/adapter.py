@@ -228,6 +228,19 @@ class TrustingAdapter(Protocol):
 
 
 @runtime_checkable
+class PlayingAdapter(Protocol):
+    """An adapter that takes some steps by itself, in the role of a client or of the clock."""
+
+    @property
+    def plays(self) -> Collection[str]:
+        """The actions in which none of the code is meant to run, such as `("tick",)`.
+
+        Any other action that never runs the code is a doubt, unless it is a step of the network
+        or only stops a node. In a dict, each entry has its reason, which the report shows.
+        """
+
+
+@runtime_checkable
 class NamesNetwork(Protocol):
     """An adapter that says where the spec keeps its messages, so that Quorate need not guess."""
 

@@ -1,4 +1,4 @@
-"""The assumptions that an adapter declares: in its `trusted`, and in its `message_variables`."""
+"""The assumptions that an adapter declares: in `trusted`, `plays` and `message_variables`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
-from .adapter import NamesNetwork, TrustingAdapter
+from .adapter import NamesNetwork, PlayingAdapter, TrustingAdapter
 
 _NETWORK_NAME = re.compile(
     r"(.*_|(?-i:[a-z]+(?=[A-Z])))?"
@@ -81,6 +81,13 @@ class Assumptions:
 def is_trusted(adapter: object, label: Label) -> bool:
     """True if an adapter lists a step's whole action, or its kind, in `trusted`."""
     return Assumptions.of(adapter).covers(label.action, label.kind)
+
+
+def played_actions(adapter: object) -> dict[str, str]:
+    """The actions in an adapter's `plays`, each with its reason if it has one."""
+    plays = adapter.plays if isinstance(adapter, PlayingAdapter) else ()
+    reasons = plays if isinstance(plays, Mapping) else {}
+    return {str(name): str(reasons.get(name, "")) for name in _listed(plays, "plays")}
 
 
 def _listed(value: object, attribute: str) -> Iterable[object]:

@@ -6,6 +6,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from .event_loop.scheduler import here
+from .evidence.record import hosted_objects
 
 if TYPE_CHECKING:
     from .event_loop.hosts import Hosts
@@ -30,11 +31,15 @@ class Host:
     def __enter__(self) -> Self:
         if (hosts := _hosts()) is not None:
             hosts.enter(self.name)
+        if (objects := hosted_objects()) is not None:
+            objects.entered.append(self.name)
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, _: object, __: TracebackType | None
     ) -> None:
+        if (objects := hosted_objects()) is not None and objects.entered[-1:] == [self.name]:
+            objects.entered.pop()
         # The coroutine of a killed task is closed by another, which is in no call of this host.
         if kind is not GeneratorExit and (hosts := _hosts()) is not None:
             hosts.leave(has_failed=kind is not None)
@@ -44,6 +49,8 @@ class Host:
 
         The next `with` begins a new life. Its memory is yours to reset, as by making a new object.
         """
+        if (objects := hosted_objects()) is not None:
+            objects.crash(self.name)
         if (hosts := _hosts()) is not None:
             hosts.restart(self.name)
 

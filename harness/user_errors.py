@@ -32,6 +32,7 @@ STAND_INS = frozenset(
     for module in ("files", "intercepting", "sqlite_commits", "escapes", "threaded/native")
 )
 """The files whose functions pass a call of the program on to native code."""
+_TOOLS = "_pytest", "pytest", "pluggy", "coverage", "ipykernel"
 _PYTHON = f"{sysconfig.get_path('stdlib')}/"
 _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
 """Folders of libraries. The last has the releases that Quorate itself installs."""
@@ -99,6 +100,16 @@ def is_adapters_frame(frame: FrameType) -> bool:
     if not is_adapters_module(frame.f_globals):
         return False
     return _imports_code(frame.f_globals) or _is_driving(type(frame.f_locals.get("self")))
+
+
+def module_of(frame: FrameType) -> str:
+    """The name of a frame's module."""
+    return frame.f_globals.get("__name__") or ""
+
+
+def is_tools_frame(frame: FrameType) -> bool:
+    """True for a frame of pytest, of its plugins, or of another tool that runs the program."""
+    return module_of(frame).startswith(_TOOLS)
 
 
 def _frames(error: BaseException) -> list[FrameType]:

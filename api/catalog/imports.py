@@ -19,7 +19,7 @@ from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import ModuleType
 
-from quorate.checkers.code.modules import imported_by
+from quorate.harness.evidence.modules import imported_by
 from quorate.harness.user_errors import is_own
 from quorate.language.base.sources import module_file
 from quorate.language.cpython.reachable_code import ReachableCode

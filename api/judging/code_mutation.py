@@ -11,13 +11,13 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from quorate.checkers.code.modules import implementation_modules
 from quorate.checkers.code.mutation.checks import (
     MutantCheck,
     MutantConformanceCheck,
     MutantReplayCheck,
 )
 from quorate.checkers.code.mutation.trials import MutationTarget, spec_modules
+from quorate.harness.evidence.modules import implementation_modules
 from quorate.support.errors import UsageError
 
 from ..catalog.built_in import CODE_PACKAGES, CORPUS

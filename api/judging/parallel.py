@@ -128,7 +128,7 @@ def _prepare(*, code: bool) -> None:
         import numpy.ma  # noqa: F401 - `numpy.unique` imports it
 
         from quorate.checkers.code.conformance import campaign  # noqa: F401
-        from quorate.checkers.code.places import unreached  # noqa: F401
+        from quorate.harness.evidence import verdict  # noqa: F401
 
         from ..running import small_instances  # noqa: F401
     say_if_closed()

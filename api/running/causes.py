@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from quorate.checkers.code.places.locating import DivergenceLocator, entered, path_like
-from quorate.checkers.code.places.ownership import ImplementationCode
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.evidence.ownership import ImplementationCode
 from quorate.harness.lockstep.line_tracing import LineTrace
 from quorate.harness.replay import follow_in
 from quorate.language.base.diagnostics import SpecErrors

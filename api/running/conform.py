@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from itertools import chain, count
@@ -403,7 +403,8 @@ def _campaign(
     from quorate.checkers.code.conformance import CoverageGoal
     from quorate.checkers.code.conformance.campaign import run_campaign
     from quorate.checkers.code.conformance.inputs import ConformanceOptions
-    from quorate.checkers.code.places.unreached import FunctionRecorder, recording_functions
+    from quorate.checkers.code.conformance.result import with_evidence
+    from quorate.harness.evidence.record import recording
 
     from .small_instances import InstanceChooser
 
@@ -437,16 +438,15 @@ def _campaign(
         strict=asked.strict or False,
         fail_fast=asked.fail_fast,
     )
-    recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     family = _family(model, chosen)
     module = None
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
-        recording = recording_functions(module, adapter, next(iter(model.classes), None))
         family = replace(family, threshold=partial(_threshold, module))
-    with running_user_code(), recording as recorder:
+    spec = next(iter(model.classes), None)
+    with recording(adapter, spec, module) as record, running_user_code():
         found = run_campaign([small.explored for small in chosen], adapter, options, family)
-    result = found.conformance
+    result = with_evidence(found.conformance, record, found.instance)
     # In a worker of `ci`, only the report can carry the doubts about imports.
     left_out = [*current_observer().doubts, *chooser.omissions.values()]
     if asked.stages:
@@ -454,8 +454,7 @@ def _campaign(
         left_out += OmissionKind.UNSELECTED_STAGE.each(unselected)
     if module and CampaignStage.LARGER in result.stages and not isinstance(adapter, KeyedAdapter):
         left_out += _second_key(module)
-    never_ran = () if result.divergences or result.reasons else recorder.never_ran()
-    result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
+    result = replace(result, left_out=(*left_out, *result.left_out))
     return chosen, replace(found, conformance=result)
 
 
@@ -467,7 +466,7 @@ def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
 
 def _threshold(adapter: ModuleType) -> int:
     from quorate.checkers.code.conformance.larger.thresholds import threshold_of
-    from quorate.checkers.code.modules import implementation_modules
+    from quorate.harness.evidence.modules import implementation_modules
 
     return threshold_of(implementation_modules(adapter))
 

@@ -13,10 +13,11 @@ from typing import Any
 from ..servers.protocols import is_database_library
 from ..user_errors import is_foreign, place, place_in_package
 from ..user_errors import is_own as is_own
+from ..user_errors import is_tools_frame as is_tools_frame
+from ..user_errors import module_of as module_of
 
 Line = tuple[FrameType, int]
 IN_PYTHON = "in Python's library"
-_TOOLS = "_pytest", "pytest", "pluggy", "coverage", "ipykernel"
 _PARTS: dict[type, tuple[str, str]] = {
     CoroutineType: ("cr_frame", "cr_await"),
     GeneratorType: ("gi_frame", "gi_yieldfrom"),
@@ -145,16 +146,6 @@ def module_being_imported() -> str:
         if frame.f_code.co_name == "<module>" and "importlib" in module_of(outer)
     )
     return next(imported, "")
-
-
-def module_of(frame: FrameType) -> str:
-    """The name of a frame's module."""
-    return frame.f_globals.get("__name__") or ""
-
-
-def is_tools_frame(frame: FrameType) -> bool:
-    """True for a frame of pytest, of its plugins, or of another tool that runs the program."""
-    return module_of(frame).startswith(_TOOLS)
 
 
 def is_database_frame(frame: FrameType) -> bool:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Collection, Coroutine, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Collection, Coroutine, Iterator, Mapping
+from contextlib import contextmanager, nullcontext, suppress
 from contextvars import copy_context
 from copy import deepcopy
 from enum import Enum
@@ -22,6 +22,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Setting
 
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
+from ..evidence.record import current_record
 from .frames import await_stack, innermost_line
 from .loop import SimulatedLoop
 from .patience import PATIENCE, Patience
@@ -58,6 +59,12 @@ class SessionDriver:
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
         self.early: set[str] = set()
+        self._record = current_record()
+        self._end_step()
+
+    def _end_step(self) -> None:
+        if self._record is not None:
+            self._record.end_unattended()
 
     async def start(
         self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
@@ -77,23 +84,35 @@ class SessionDriver:
     async def call(self, method: str, *args: Any) -> Any:
         """Call a method of the session. A plain `apply` of threaded code gets a thread."""
         call = partial(getattr(self.session, method), *args)
-        if method == "project" and (self.loop.servers.is_used or not self._has_projected):
-            self._has_projected = True
-            with self.loop.servers.observing():
-                found = call()
-                return await found if _is_awaitable(found) else found
+        if method == "project":
+            return await self._projected(call)
         if method != "apply":
             found = call()
             return await found if _is_awaitable(found) else found
         if self.loop.threads.service and not inspect.iscoroutinefunction(call):
-            found = await in_thread(self._applying()(call))
+            found = await in_thread(self._applying(args[0])(call))
             return await found if _is_awaitable(found) else found
-        with self._applying():
+        with self._applying(args[0]):
             found = call()
             return await found if _is_awaitable(found) else found
 
+    async def _projected(self, project: Callable[[], Any]) -> Any:
+        may_use_server = self.loop.servers.is_used or not self._has_projected
+        self._has_projected = True
+        if self._record is not None:
+            self._record.observing(1)
+        try:
+            with self.loop.servers.observing() if may_use_server else nullcontext():
+                found = project()
+                return await found if _is_awaitable(found) else found
+        finally:
+            if self._record is not None:
+                self._record.observing(-1)
+
     @contextmanager
-    def _applying(self) -> Iterator[None]:
+    def _applying(self, label: Label) -> Iterator[None]:
+        if self._record is not None:
+            self._record.applying(label, is_overlapping=self.applying > 0)
         self.have_steps_overlapped |= self.applying > 0
         self.applying += 1
         self._progressed = self.loop.scheduler.now
@@ -111,6 +130,7 @@ class SessionDriver:
 
     async def close(self) -> None:
         """Close the session. One for processes need not have the method."""
+        self._end_step()
         if self.has("close"):
             await self.call("close")
 

@@ -48,6 +48,7 @@ from ..adapter import (
 )
 from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
+from ..evidence.record import SessionNotes, StepRecord, current_record
 from ..evidence.summary import StepEvidence
 from ..servers import leases
 from ..servers.contract import Unschedulable
@@ -284,6 +285,7 @@ class SessionRun:
         self.background = BackgroundTasks()
         self.has_raised = False
         self.evidence = StepEvidence()  # of the last step
+        self._notes: SessionNotes | None = None
         self.seed = 0  # of a scheduled session
         self._session: Session | None = None
         self._databases = ExitStack()
@@ -315,6 +317,7 @@ class SessionRun:
             except Unschedulable as error:
                 raise ReplayStopped(Outcome.INCONCLUSIVE, str(error)) from None
         self.background.enter()
+        self._enter_record()
         with leases.without_setup():
             own = made = self._call("start", lambda: self._made(parameters, flaws))
         self.background.keep()
@@ -363,13 +366,40 @@ class SessionRun:
             parts = ReasonParts(wrong_result_reason(show(self.result)), only_states=True)
             raise ReplayStopped(Outcome.STATE_MISMATCH, parts, self.trail.differences)
 
-    def take(self, label: Label, before: Named, after: Named) -> None:
-        """Take a step without comparing the resulting state."""
+    def take(self, label: Label, before: Named, after: Named, *, forbidden: bool = False) -> None:
+        """Take a step without comparing the resulting state, and note its `evidence`."""
+        self.evidence = StepEvidence()
         if label.action == ALL_ENDED and before == after:  # No code stands for it.
             return
-        session = self._given()
+        record = self._enter_record()
+        if record is None:
+            self._take(label, before, after, None)
+            return
+        record.begin(label, forbidden=forbidden)
+        is_refused = False
+        try:
+            self._take(label, before, after, record)
+            if not forbidden:
+                record.note_allowed(before, after, self.result)
+        except ReplayStopped as stopped:
+            is_refused = stopped.outcome is Outcome.STEP_REFUSED
+            raise
+        finally:
+            self.evidence = record.end(forbidden=forbidden, is_refused=is_refused)
+
+    def _enter_record(self) -> StepRecord | None:
+        if (record := current_record()) is not None:
+            self._notes = record.enter_session(self._notes)
+        return record
+
+    def _take(self, label: Label, before: Named, after: Named, record: StepRecord | None) -> None:
+        def apply() -> object:
+            if record is not None and self._scheduled is None:
+                record.applying(label)
+            return self._given().apply(label, dict(before), dict(after))
+
         self.background.enter()
-        self._returned = self._work(label, lambda: session.apply(label, dict(before), dict(after)))
+        self._returned = self._work(label, apply)
         self._settle(label)
 
     @_unless_unreached
@@ -428,7 +458,7 @@ class SessionRun:
         text = step_text(label)
         partly = False
         try:
-            self.take(label, before, before)
+            self.take(label, before, before, forbidden=True)
         except ReplayStopped as stopped:
             if stopped.outcome is Outcome.RAISED and stopped.error is not None:
                 advice = "if the code refuses the step in this way, raise StepRefused for it"

@@ -96,7 +96,7 @@ class OmissionKind(BaseKind):
     MISSING_GUARD = _DOUBT, "THE CODE BREAKS A CLAIM, since it lacks the guard {}"
     UNTESTED_GUARD = _DOUBT, "the code may lack the guard {}"
     ASSUMED_GUARD = _LIMIT, "guards that are assumed: {}"
-    UNUSED_ASSUMPTION = _LIMIT, "entries of `trusted` that match no guard: {}"
+    UNUSED_ASSUMPTION = _LIMIT, "declarations that match no guard or action: {}"
     NETWORK_GUARD = _LIMIT, "guards that wait for a message in {}"
     DOWNTIME_GUARD = _LIMIT, "steps of nodes that are down, according to {}"
     IGNORED_GUARD = _LIMIT, "guards that the code lacks, and that no invariant was seen to need: {}"

@@ -10,6 +10,8 @@ from functools import partial
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.direct import DirectAdapter
+from quorate.harness.evidence.modules import implementation_modules
+from quorate.harness.evidence.record import recording
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.cpython_fallback import uncompiled, under_cpython
 from quorate.language.instance import Instance, instantiate
@@ -19,11 +21,10 @@ from quorate.traces.trace import Setting, stored
 from ...specs.confirmed_instances import confirmed_or_uncompiled
 from ...specs.second_opinion.aliasing import may_differ
 from ...specs.string_coverage import untried_in
-from ..modules import implementation_modules
 from ..stages import CampaignStage
 from .campaign import InstanceFamily, run
 from .inputs import ConformanceOptions
-from .result import Conformance
+from .result import Conformance, with_evidence
 
 _NO_FAMILY = Omission(
     OmissionKind.OUT_OF_SCOPE,
@@ -51,7 +52,9 @@ def run_from(instance: Instance, adapter: Adapter, options: ConformanceOptions) 
         )
     elif CampaignStage.LARGER in options.stages:
         doubts.append(_NO_FAMILY)
-    result = run(instance, adapter, options, family)
+    with recording(adapter, instance.arguments and instance.arguments.spec) as record:
+        result = run(instance, adapter, options, family)
+    result = with_evidence(result, record, instance)
     return replace(result, left_out=(*doubts, *result.left_out, *untried_in(instance)))
 
 

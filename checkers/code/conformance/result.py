@@ -9,7 +9,9 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from quorate.harness.adapter import Control
+from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import Evidence
+from quorate.harness.evidence.verdict import NO_CODE, RecordReader
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from quorate.harness.replay import IMPLEMENTATION, SPEC
@@ -467,6 +469,20 @@ class Conformance:
         if outcomes or self.reasons or (self.covered < self.wanted and not self.is_cut_short):
             return ConformanceVerdict.INCONCLUSIVE
         return ConformanceVerdict.CONFORMS
+
+
+def with_evidence(result: Conformance, record: StepRecord, instance: Instance) -> Conformance:
+    """Add what the record shows. Doubts about evidence concern only a campaign that has passed."""
+    reader = RecordReader(record, {action.name: action.kind for action in instance.ir.actions})
+    result = replace(result, evidence=reader.evidence)
+    if result.divergences or result.reasons:
+        return result
+    return replace(
+        result,
+        left_out=(*result.left_out, *reader.omissions()),
+        never_ran=reader.never_ran(),
+        reasons=(NO_CODE,) if reader.ran_no_code else (),
+    )
 
 
 def campaign_meta(instance: Instance, note: str) -> TraceMeta:

@@ -20,11 +20,17 @@ from tempfile import TemporaryDirectory
 from types import CodeType, FrameType
 from typing import Any
 
+from quorate.harness.evidence.modules import (
+    OURS,
+    has_flaws,
+    implementation_modules,
+    imported_by,
+    is_code,
+)
 from quorate.support.limits import Limit
 from quorate.support.processes import ProcessDied, ProcessPool, shared
 
 from ...specs.mutation.judging import MutantVerdict
-from ..modules import OURS, has_flaws, implementation_modules, imported_by, is_code
 from .checks import MutantCheck, select, turns
 from .import_hook import MutantImportHook
 from .sources import source_mutants

@@ -21,6 +21,7 @@ from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import LOST_ANSWER
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.servers.connections import LogEntry
+from quorate.harness.evidence.ownership import ImplementationCode
 from quorate.harness.lockstep.line_tracing import (
     ExecutedLine,
     LineEventKind,
@@ -45,7 +46,6 @@ from ..interleaving.result import SavedSchedule
 from ..interleaving.running import run
 from ..interleaving.search import run_silenced
 from .interruptions import around_fault, around_lost_answer, around_race
-from .ownership import ImplementationCode
 from .ranking import AgreeingStep, ranked
 from .statements import Execution, executions
 

@@ -10,7 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.modules import implementation_modules
 from quorate.checkers.code.mutation.checks import (
     RUNS,
     MutantCheck,
@@ -22,6 +21,7 @@ from quorate.checkers.code.mutation.sources import source_mutants
 from quorate.checkers.code.mutation.testing import MutantUnitTestCheck
 from quorate.checkers.code.mutation.trials import MutationTarget, judge_code_mutants, with_importers
 from quorate.checkers.specs.mutation.judging import MutantVerdict
+from quorate.harness.evidence.modules import implementation_modules
 from quorate.language import instantiate
 from quorate.tests.checkers.specs.test_mutation import Ballot
 from quorate.tests.depth import when_deep

@@ -6,8 +6,8 @@ from importlib import import_module
 
 import pytest
 
-from quorate.checkers.code.modules import implementation_modules
 from quorate.harness import sessions
+from quorate.harness.evidence.modules import implementation_modules
 from quorate.harness.simulation import Faults, simulate
 from quorate.harness.simulation.steps import ClockStep, TimeoutStep
 from quorate.implementations import paxos, three_phase_commit, two_phase_commit

@@ -16,6 +16,7 @@ from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Event, History
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node
@@ -432,6 +433,8 @@ class CrashTester(CaseRunner):
         trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
         begun(trial)
         await trial.run()
+        if case.fault == CRASH and trial.is_judged:
+            count_trial(Fact.CRASHES, case.steps[:1])
         return trial.is_judged
 
 

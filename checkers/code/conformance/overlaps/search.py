@@ -15,6 +15,7 @@ from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
@@ -537,6 +538,8 @@ class OverlapTester(CaseRunner):
         driver.loop.scheduler.fault_free = False
         for task in await (run.run_processes() if self._is_of_processes(case) else run.overlap()):
             task.cancel()
+        if run.is_interrupted:
+            count_trial(Fact.OVERLAPS, case.steps)
         return run.is_interrupted
 
 

@@ -177,7 +177,7 @@ class Runner:
         self.steps += 1
         failure = None
         try:
-            self.session.take(label, before, after)
+            self.session.take(label, before, after, forbidden=forbidden)
         except ReplayStopped as stopped:
             failure = stopped
         try:

@@ -12,6 +12,7 @@ from functools import partial
 from types import CodeType
 from typing import NamedTuple
 
+from quorate.harness.evidence.probes import written_instructions
 from quorate.harness.user_errors import is_foreign
 
 from . import calls, effects
@@ -82,6 +83,7 @@ def operations_of(code: CodeType) -> dict[int, Operation]:
     instructions = list(dis.get_instructions(code))
     tops = stack_tops(code, instructions)
     found: dict[int, Operation] = {}
+    written = {instruction.offset for instruction in written_instructions(code)} & tops.keys()
     offsets = []
     for instruction in instructions:
         offsets.append(instruction.offset)
@@ -89,7 +91,7 @@ def operations_of(code: CodeType) -> dict[int, Operation]:
             continue
         if _reads_thread_id(instruction) and is_foreign(code.co_filename):
             found |= dict.fromkeys(offsets, Operation(_refuse_thread_id))
-        elif instruction.offset in tops and not _is_private(instruction, code):
+        elif instruction.offset in written and not _is_private(instruction, code):
             found |= dict.fromkeys(offsets, _operation(instruction, tops[instruction.offset]))
         offsets = []
     return found

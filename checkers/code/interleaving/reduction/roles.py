@@ -49,7 +49,7 @@ _OF_QUORATE = {
         ThreadScheduler.trace_lines ScheduledThread._profile wait
         StepwiseOrder.run_others SimulatedLock.__init__ is_foreign is_servers_library actor
         current_group responsible_line Scheduler.numbered FaultTargets.hosted_call _keep.<lambda>
-        Alarm._ring RealLocks.allow_switch _take_no_time PoolJob.__init__
+        Alarm._ring RealLocks.allow_switch _take_no_time ProbedFile.fire PoolJob.__init__
     """,
     Role.POINT: "ThreadScheduler.point",
     Role.SUBMIT: "submit",

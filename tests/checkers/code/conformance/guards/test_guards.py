@@ -237,7 +237,7 @@ def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
 def test_a_misspelt_assumption_is_named(entry):
     result = run(Careless, trusted=[entry])
     assert verdicts(result) == {SHIPPED: "missing"}
-    assert result.remarks == (f"entries of `trusted` that match no guard: `{entry}`",)
+    assert result.remarks == (f"declarations that match no guard or action: `{entry}`",)
 
 
 def test_a_guard_for_which_no_time_is_left_is_only_a_doubt_about_time(monkeypatch):

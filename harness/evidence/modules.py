@@ -11,8 +11,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
 
-from quorate.harness.user_errors import is_installed
 from quorate.language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
+
+from ..user_errors import is_installed
 
 OURS = "quorate."
 

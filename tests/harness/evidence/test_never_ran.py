@@ -9,9 +9,10 @@ import threading
 
 import pytest
 
-from quorate.checkers.code.places.ownership import ImplementationCode
-from quorate.checkers.code.places.unreached import recording_functions
 from quorate.harness import Control
+from quorate.harness.evidence.ownership import ImplementationCode
+from quorate.harness.evidence.record import recording
+from quorate.harness.evidence.verdict import RecordReader
 from quorate.support import lifeline
 from quorate.tests.cli.specs import write
 from quorate.tests.imports import forgetting
@@ -98,23 +99,21 @@ def till(request, tmp_path, monkeypatch):
 def test_calls_count_in_any_thread_or_fork(till):
     drawer = till.Drawer()
     code = till.Drawer.ring.__code__
-    with recording_functions(till, till.Adapter(), till.Till) as recorder:
+    with recording(till.Adapter(), till.Till) as recorder:
         assert (asyncio.run(drawer.ring()), sys.getprofile()) == (1, None)
         lifeline.start(drawer.count).join()
         (thread := threading.Thread(target=lambda: drawer.size)).start()
         thread.join()
-    names = [one.text for one in recorder.never_ran()]
+    names = [one.text for one in RecordReader(recorder, {}).never_ran()]
     assert names == ["Drawer.ring.<locals>.rare", "Drawer.total", "Drawer.refund"]
     assert till.Drawer.ring.__code__ is code
 
 
 def test_nothing_is_claimed_of_code_in_another_process(till):
-    with recording_functions(till, till.Adapter(), till.Till) as idle:
-        pass
     till.Adapter.control = Control.CLIENT_ONLY
-    with recording_functions(till, till.Adapter(), till.Till) as remote:
+    with recording(till.Adapter(), till.Till) as remote:
         till.Drawer().count()
-    assert idle.never_ran() == remote.never_ran() == ()
+    assert RecordReader(remote, {}).never_ran() == ()
 
 
 def test_no_line_of_the_spec_is_blamed_for_the_session(till):

@@ -1,0 +1,190 @@
+"""Finds the values that an adapter reports from `after`, without a way through the code.
+
+It follows assignments in the source, on the lines that ran. An experiment with another `after`
+could not tell these from a choice that the adapter passes to the code: both change the state.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections import defaultdict
+from collections.abc import Collection, Iterator
+
+from .syntax import READING, STORING, Definition, called_name, nodes_in
+
+RESULT = "the result of `apply`"
+_WHOLE = "*"  # the state, or a variable whose name is computed
+_PASSING = {*READING, "plain", "next", "replace", "Map", "Set", "Seq", "Bag"}
+_ITERATING = "list", "sorted", "tuple", "set", "iter", "len"
+
+
+class EchoSearch:
+    """The flow of the spec's next state through the functions of one file.
+
+    `fixed_keys` are the variables that map a fixed set of keys, which an adapter may well list.
+    """
+
+    def __init__(self, tree: ast.Module, ran: set[int], fixed_keys: Collection[str]) -> None:
+        self._ran = ran
+        self._fixed_keys = fixed_keys
+        definitions = (node for node in ast.walk(tree) if isinstance(node, Definition))
+        self._functions = [node for node in definitions if any(map(self._has_run, node.body))]
+        self._scope = ""
+        self._holds: dict[str, set[str]] = defaultdict(set)
+        """The spec's variables in each `.attribute`, `function.local` and `function()`."""
+
+    def _has_run(self, statement: ast.stmt) -> bool:
+        return statement.lineno in self._ran
+
+    def _named(self, name: str) -> list[Definition]:
+        return [function for function in self._functions if function.name == name]
+
+    def echoed(self, variables: Collection[str]) -> set[str]:
+        """Those of the variables that `project` has from `after`, and perhaps RESULT."""
+        for function in self._named("apply"):
+            for name in _parameters(function)[2:3]:
+                self._holds[f"apply.{name}"].add(_WHOLE)
+        known = 0
+        while known < (known := sum(map(len, self._holds.values()))):
+            for function in self._functions:
+                self._scope = function.name
+                self._follow(function, set())
+        self._scope = "project"
+        found = {name for one in self._named("project") for name in self._shown(one, variables)}
+        return found | {RESULT} if self._holds["apply()"] else found
+
+    def _shown(self, project: Definition, variables: Collection[str]) -> Iterator[str]:
+        entries: list[tuple[object, ast.expr]] = []
+        for node in ast.walk(project):
+            match node:
+                case ast.Dict(keys, values):
+                    entries += zip(map(_text, keys), values, strict=True)
+                case ast.keyword(name, value):
+                    entries.append((name, value))
+                case ast.Assign([ast.Subscript(slice=key)], value):
+                    entries.append((_text(key), value))
+        for variable in variables:
+            own = [self._sources(value) for name, value in entries if name == variable]
+            if any(own) or (not own and self._holds["project()"] & {variable, _WHOLE}):
+                yield variable
+
+    def _follow(self, parent: ast.AST, deciding: set[str]) -> None:
+        """Follow the statements below a node. `deciding` are the variables that lead there."""
+        for node in ast.iter_child_nodes(parent):
+            if isinstance(node, Definition) or (
+                isinstance(node, ast.stmt) and not self._has_run(node)
+            ):
+                continue
+            within = deciding
+            match node:
+                case ast.Assign(targets, value):
+                    for target in targets:
+                        self._assign(target, value, deciding)
+                case ast.AugAssign() | ast.AnnAssign() | ast.NamedExpr() if node.value:
+                    self._assign(node.target, node.value, deciding)
+                case ast.For() | ast.comprehension():
+                    self._store(node.target, self._items(node.iter))
+                case ast.Return(ast.expr() as value):
+                    self._holds[f"{self._scope}()"] |= self._sources(value)
+                case ast.If() if not any(map(called_name, nodes_in([*node.body, *node.orelse]))):
+                    within = deciding | self._sources(node.test)
+                case ast.Call():
+                    self._call(node)
+            self._follow(node, within)
+
+    def _assign(self, target: ast.expr, value: ast.expr, deciding: set[str]) -> None:
+        if isinstance(target, ast.Tuple) and isinstance(value, ast.Tuple):
+            for part, item in zip(target.elts, value.elts, strict=False):
+                self._assign(part, item, deciding)
+        elif not (isinstance(target, ast.Subscript) and _is_name_of(target.slice, value)):
+            self._store(target, self._sources(value) | deciding)
+
+    def _call(self, call: ast.Call) -> None:
+        for function in self._callees(call):
+            given = [*zip(_parameters(function), call.args, strict=False)]
+            for name, value in (*given, *((word.arg, word.value) for word in call.keywords)):
+                self._holds[f"{function.name}.{name}"] |= self._sources(value)
+        match call:
+            case ast.Call(ast.Name("setattr"), [_, key, value]):
+                self._holds[f".{_text(key) or _WHOLE}"] |= self._sources(value)
+            case ast.Call(ast.Attribute(target, method)) if method in STORING:
+                for argument in (*call.args, *call.keywords):
+                    # An object of the code may have such a method too. Its attributes are its own.
+                    self._store(target, self._sources(argument), "[]")
+
+    def _callees(self, call: ast.Call) -> list[Definition]:
+        match call.func:
+            case ast.Name(name) | ast.Attribute(ast.Name("self"), name):
+                return self._named(name)
+        return []
+
+    def _place(self, node: ast.AST) -> str:
+        match node:
+            case ast.Name(name):
+                return f"{self._scope}.{name}"
+            case ast.Attribute(attr=name):
+                return f".{name}"
+            case ast.Subscript(value) | ast.Starred(value):
+                return self._place(value)
+        return ""
+
+    def _store(self, target: ast.expr, sources: set[str], part: str = "") -> None:
+        if isinstance(target, ast.Tuple | ast.List):
+            for element in target.elts:
+                self._store(element, sources)
+        elif place := self._place(target):
+            self._holds[place + part] |= sources
+
+    def _items(self, collection: ast.expr) -> set[str]:
+        if isinstance(collection, ast.Subscript) and _text(collection.slice) in self._fixed_keys:
+            return set()
+        return self._sources(collection)
+
+    def _sources(self, node: ast.AST) -> set[str]:
+        """The variables of `after` in a value. The result of a call of the code has none."""
+        match node:
+            case ast.Name():
+                return self._holds[self._place(node)] | self._holds[f"{self._place(node)}[]"]
+            case ast.Attribute(value, name):
+                places = f".{name}", f".{name}[]", f".{_WHOLE}", self._place(value)
+                return {source for place in places for source in self._holds[place]}
+            case ast.Subscript(value, key) | ast.Call(ast.Attribute(value, "get"), [key, *_]):
+                sources = self._sources(value)
+                return {_text(key) or _WHOLE} if _WHOLE in sources else sources
+            case ast.Call():
+                return self._returned(node)
+            case ast.comprehension():
+                return set()
+            case ast.DictComp(key, value) if _is_name_of(key, value):
+                return set()
+        return {source for part in ast.iter_child_nodes(node) for source in self._sources(part)}
+
+    def _returned(self, call: ast.Call) -> set[str]:
+        name = called_name(call)
+        if self._callees(call):
+            return set(self._holds[f"{name}()"])
+        if name in _ITERATING and call.args:
+            return self._items(call.args[0])
+        if name not in _PASSING:
+            return set()
+        parts: list[ast.AST] = [*call.args, *call.keywords]
+        if isinstance(call.func, ast.Attribute) and not name.endswith("copy"):
+            parts = [call.func.value]
+        elif isinstance(call.func, ast.Attribute):
+            parts.append(call.func.value)
+        return {source for part in parts for source in self._sources(part)}
+
+
+def _parameters(function: Definition) -> list[str]:
+    names = (one.arg for one in (*function.args.posonlyargs, *function.args.args))
+    return [name for name in names if name != "self"]
+
+
+def _text(node: ast.expr | None) -> str:
+    return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
+
+
+def _is_name_of(key: ast.expr, value: ast.expr) -> bool:
+    """True for an entry of a table that only translates names into the spec's nodes."""
+    node = ast.unparse(value)
+    return ast.unparse(key) in (f"{node}.name", f"str({node})")

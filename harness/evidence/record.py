@@ -1,0 +1,441 @@
+"""Credits the lines that run to the step that is being taken.
+
+All probes are armed when a step begins, and disarmed at the first line of the code that may change
+something. So a step pays for one or two of them.
+"""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import traceback
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, field
+from enum import StrEnum, auto
+from types import FrameType, ModuleType
+
+from quorate.language.base.kinds import Kind
+from quorate.language.base.sources import is_generated
+from quorate.language.values.labels import Label
+from quorate.traces.partial_states import IGNORE, Named
+
+from ..adapter import AnyAdapter, Control
+from ..assumptions import played_actions
+from ..direct import DirectAdapter
+from ..user_errors import BUGS, is_adapters_module, is_own, module_of, raised_by_code
+from .elsewhere import CallSearch
+from .lines import LineRecorder, ProbedFile, functions_of
+from .modules import OURS, has_flaws, is_code
+from .ownership import ImplementationCode
+from .probes import Handler, ProbedFunction, Site
+from .summary import CodeRan, Refuser, StepEvidence
+from .survivors import HostedObjects
+from .syntax import CONSTRUCTORS, Work
+
+__tracebackhide__ = True  # for pytest
+
+ADAPTER_LINES = "lines of the adapter"
+REBOOTS = Kind.CRASH, Kind.RESTART
+_SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
+_BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
+
+_record: StepRecord | None = None
+
+
+class Fact(StrEnum):
+    """The notes and counters about an action."""
+
+    STEPS = auto()
+    CRASHES = auto()
+    OVERLAPS = auto()
+    REFUSALS = auto()
+    ADAPTER_REFUSALS = auto()
+    SEARCHED = auto()  # for calls that no probe reports
+    ALONE = auto()  # A step was taken by itself, and ran no code.
+    RAN = auto()
+    WORKED = auto()  # A function of the code ran that is no constructor.
+    WROTE = auto()
+    ONLY_READ = auto()  # in a step that the spec allows
+    ELSEWHERE = auto()  # A step had work done without probes.
+    NEARBY = auto()  # A heartbeat ran, or a function beside the session.
+    IN_PLACE = auto()  # A crash has left the spec's state as it was, so it includes a restart.
+    CHANGED = auto()  # with the variable
+    NEW_KEYS = auto()  # of a variable
+    DROPPED = auto()  # with the exception's class, function, file and line
+
+
+@dataclass
+class _Step:
+    label: Label
+    is_alone: bool
+    wants_search: bool = False
+    work: Work = Work.NONE
+    is_elsewhere: bool = False
+    search: CallSearch | None = None
+    caught: list[tuple[Handler, bool, tuple[str, ...]]] = field(default_factory=list)
+
+
+class SessionNotes:
+    """The part of the record that ends with a session."""
+
+    def __init__(self, record: StepRecord) -> None:
+        self.objects = HostedObjects(record.table)
+        self.crashes: list[Label] = []
+
+
+class StepRecord(LineRecorder):
+    """The record of all sessions of one adapter."""
+
+    def __init__(self, adapter: AnyAdapter, spec: type | None, module: ModuleType) -> None:
+        super().__init__()
+        self.adapter = adapter
+        self.declared = played_actions(adapter)
+        self.code = ImplementationCode(module, spec)
+        self.functions: dict[ProbedFunction, Site] = {}
+        """The functions of the code, each with its first statement."""
+        self.is_apart = adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED)
+        self.session: SessionNotes | None = None
+        self._step: _Step | None = None
+        self._sites: dict[tuple[str, int], Site] = {}
+        self._probed_names: set[tuple[str, str]] = set()
+        self._taken: Counter[tuple[str, bool]] = Counter()
+        self._imported = set(sys.modules)
+        self._watched: set[str] = set()
+        self._met: set[str] = set()
+        self._is_alert = False
+        self._observers = 0
+
+    @property
+    def is_separate(self) -> bool:
+        """True if the code has files of its own. Otherwise the session may be the code."""
+        return self.table.has("separate")
+
+    def watch_modules(self, modules: list[ModuleType]) -> None:
+        """Probe the code and the adapter in some modules."""
+        self._watched.update(module.__name__ for module in modules)
+        code, adapters = self.code.divided(functions_of(modules))
+        of_code = [] if self.is_apart else self.watch(code)
+        for site in of_code:
+            file = site.function.code.co_filename
+            self.functions.setdefault(site.function, site)
+            self._sites[file, site.lines[-1]] = site
+            if file not in self.code.mixed_files:
+                self.table.note("separate")
+        for site in (*of_code, *self.watch(adapters, ADAPTER_LINES)):
+            self._probed_names.add((site.function.code.co_filename, site.function.code.co_qualname))
+
+    def _watch_newcomers(self) -> None:
+        """Probe the modules that were imported late, or that no import statement leads to."""
+        if len(sys.modules) != len(self._imported):
+            self._met |= sys.modules.keys() - self._imported
+            self._imported = set(sys.modules)
+        if self._met:
+            names = [x for x in self._met - self._watched if not x.startswith(OURS) and is_code(x)]
+            self._met.clear()
+            modules = [sys.modules[name] for name in sorted(names) if not has_flaws(name)]
+            self.watch_modules([one for one in modules if not is_adapters_module(vars(one))])
+
+    # -- steps -------------------------------------------------------------------------------------
+
+    def enter_session(self, session: SessionNotes | None = None) -> SessionNotes:
+        """Turn to a session whose steps are taken one at a time, or begin a new one."""
+        self._finish()
+        self._watch_newcomers()
+        self.session = session or SessionNotes(self)
+        return self.session
+
+    def begin(self, label: Label, *, forbidden: bool) -> None:
+        """Begin a step that is taken alone."""
+        self.table.count(Fact.REFUSALS if forbidden else Fact.STEPS, label.action)
+        taken = self._taken[label.action, forbidden]
+        self._taken[label.action, forbidden] += 1
+        wants_search = taken < _SEARCHED or taken.bit_count() == 1
+        self._step = _Step(label, is_alone=True, wants_search=wants_search)
+        self._arm()
+
+    def _begin_unattended(self, label: Label, *, is_overlapping: bool) -> None:
+        """Begin a step of a scheduled case, which lasts until the next one begins.
+
+        Lines of other steps may run in it, so it is watched only if its action has no better test.
+        """
+        self.table.count(Fact.STEPS, label.action)
+        self._finish()
+        self.session = None
+        is_known = self.table.has(Fact.RAN, label.action) or self.table.has(
+            Fact.ALONE, label.action
+        )
+        if not (is_known or is_overlapping):
+            wants_search = not self.table.has(Fact.SEARCHED, label.action)
+            self._step = _Step(label, is_alone=False, wants_search=wants_search)
+            self._arm()
+
+    def applying(self, label: Label, *, is_overlapping: bool = False) -> None:
+        """Hear that this thread calls `apply`."""
+        if self._step is None or not self._step.is_alone:
+            self._begin_unattended(label, is_overlapping=is_overlapping)
+        step = self._step
+        if step and step.wants_search and not self.is_apart:
+            step.wants_search = False
+            self.table.note(Fact.SEARCHED, label.action)
+            step.search = CallSearch(self._on_call, self._on_exit)
+
+    def end_unattended(self) -> None:
+        """End the last step, unless its caller will."""
+        if self._step is not None and not self._step.is_alone:
+            self._finish()
+
+    def _finish(self) -> None:
+        step = self._step
+        if step is None:
+            return
+        self._step = None
+        self._observers = 0
+        self._arm()
+        if step.search is not None:
+            step.search.is_over = True
+        if step.is_elsewhere and step.work < Work.WRITER:
+            self.table.note(Fact.ELSEWHERE, step.label.action)
+
+    def end(self, *, forbidden: bool, is_refused: bool) -> StepEvidence:
+        """End a step that was taken alone."""
+        step = self._step
+        self._finish()
+        if step is None:
+            return StepEvidence(is_refused=is_refused)
+        action = step.label.action
+        ran = CodeRan.YES if step.work else self.without_lines(action)
+        decider = self._decider(step)
+        if forbidden and decider is Refuser.ADAPTER:
+            self.table.count(Fact.ADAPTER_REFUSALS, action)
+        return StepEvidence(ran, decider, is_refused, action in self.declared)
+
+    def without_lines(self, action: str) -> CodeRan:
+        """The meaning of a step of an action in which no line was seen."""
+        is_searched = self.is_separate and self.table.has(Fact.SEARCHED, action)
+        is_sure = is_searched and not self.table.has(Fact.ELSEWHERE, action)
+        return CodeRan.NO if is_sure else CodeRan.UNSEEN
+
+    def _decider(self, step: _Step) -> Refuser:
+        if step.work is Work.WRITER or step.caught:
+            return Refuser.CODE
+        action = step.label.action
+        is_reading = step.work is Work.READER or self.table.has(Fact.ONLY_READ, action)
+        if step.work and is_reading and not self.table.has(Fact.WROTE, action):
+            return Refuser.CODE
+        return Refuser.ADAPTER if self.without_lines(action) is CodeRan.NO else Refuser.UNSEEN
+
+    def note_allowed(self, before: Named, after: Named, result: object) -> None:
+        """Hear that the step is one of the spec, and that `apply` has returned."""
+        step = self._step
+        if step is None or self.session is None:
+            return
+        label = step.label
+        if not step.work:
+            self.table.note(Fact.ALONE, label.action)
+        elif step.work < Work.WRITER:
+            self.table.note(Fact.ONLY_READ, label.action)
+        if label.kind is Kind.CRASH and not step.work and label not in self.session.crashes:
+            if before == after and not self.session.crashes:
+                self.table.note(Fact.IN_PLACE, label.action)
+            self.session.crashes.append(label)
+        if self._taken[label.action, False].bit_count() <= 3:
+            self._note_changes(label.action, before, after)
+        for handler, is_bug, exception in step.caught:
+            is_answered = result is not None and result is not IGNORE
+            if handler.is_broad:
+                is_dropped = is_bug or (handler.is_empty and not is_answered)
+            else:
+                is_dropped = handler.is_empty and not is_answered and before != after
+            if is_dropped:
+                self.table.note(Fact.DROPPED, label.action, *exception)
+
+    def _note_changes(self, action: str, before: Named, after: Named) -> None:
+        for name, new in after.items():
+            if (old := before.get(name)) != new:
+                self.table.note(Fact.CHANGED, name, action)
+                are_maps = isinstance(old, Mapping) and isinstance(new, Mapping)
+                if not are_maps or len(old) != len(new):  # type: ignore[arg-type]
+                    self.table.note(Fact.NEW_KEYS, name)
+
+    def observing(self, change: int) -> None:
+        """Count a call of `project` as it begins (1) and ends (-1). Its lines are no step's."""
+        if self._step is not None:
+            self._observers = max(self._observers + change, 0)
+            self._arm()
+
+    def _arm(self) -> None:
+        step = self._step
+        is_alert = step is not None and step.work < Work.WRITER and not self._observers
+        if is_alert != self._is_alert:
+            self._is_alert = is_alert
+            for file in self.probed:
+                file.armed = file.alert if is_alert else file.usual
+
+    # -- what runs in them -------------------------------------------------------------------------
+
+    def reached(self, file: ProbedFile, number: int, frame: FrameType) -> None:
+        """See `LineRecorder`."""
+        site = file.sites[number]
+        function = site.function
+        step = self._step if self._is_alert else None
+        if function in self.functions:
+            is_birth = site.is_entry and function.code.co_name in CONSTRUCTORS
+            file.usual[number] = is_birth and self._note_birth(frame)
+            file.alert[number] = site.is_entry or function.work is Work.WRITER
+            if step is not None:
+                self._note_line(step, site, frame)
+        elif site.handler is not None:
+            self._note_caught(site.handler, sys.exception())
+        else:
+            is_helper = function.work is Work.WRITER and self.code.is_beside_session(function.code)
+            file.usual[number] = False
+            file.alert[number] = is_helper = is_helper and site.is_entry
+            if is_helper and step is not None:
+                # A class in the adapter's file may be a part of the code.
+                step.is_elsewhere |= function.is_method
+                self.table.note(Fact.NEARBY, step.label.action)
+
+    def _site_of(self, frame: FrameType | None) -> Site | None:
+        return frame and self._sites.get((frame.f_code.co_filename, frame.f_lineno))
+
+    def _note_birth(self, frame: FrameType) -> bool:
+        """Note an object that is being made. Return False if the code itself makes it."""
+        if self.session is not None and self.session.objects.entered:
+            arguments = frame.f_locals
+            self.session.objects.made(arguments.get("self"), arguments.values())
+        return self._site_of(frame.f_back) is None
+
+    def _note_line(self, step: _Step, site: Site, frame: FrameType) -> None:
+        stack = [site]
+        outer: FrameType | None = frame
+        while outer and (outer := outer.f_back):
+            name = outer.f_code.co_name
+            if (found := self._site_of(outer)) is not None:
+                stack.append(found)
+            elif name in ("apply", "_run_once"):
+                break
+            elif name == "project" or (name == "quiet" and site.function.work < Work.WRITER):
+                return
+        label = step.label
+        if label.kind not in _BY_TIME and _is_heartbeat(stack):
+            self.table.note(Fact.NEARBY, label.action)
+            return
+        if stack[-1].function.code.co_name in CONSTRUCTORS:
+            self._credit(step, Work.WRITER if label.kind in REBOOTS else Work.GETTER)
+            return
+        self.table.note(Fact.WORKED, label.action)
+        self._credit(step, site.function.work)
+        is_called = site.is_entry and site.function.is_method and len(stack) == 1
+        if is_called and self.session and self.session.objects.entered:
+            target = frame.f_locals.get("self")
+            if target is not None and label.kind not in REBOOTS:
+                self.session.objects.called(target, has_memory=site.function.has_memory)
+
+    def _credit(self, step: _Step, work: Work) -> None:
+        step.work = max(step.work, work)
+        self.table.note(Fact.RAN, step.label.action)
+        if work is Work.WRITER:
+            self.table.note(Fact.WROTE, step.label.action)
+            self._arm()
+            if step.search is not None:
+                step.search.is_over = True
+
+    def _on_exit(self) -> None:
+        if self._step is not None and self._is_alert:
+            self._step.is_elsewhere = True
+
+    def _on_call(self, frame: FrameType) -> None:
+        """Look at a call for code without probes: generated, rewritten, or imported late."""
+        step = self._step
+        code = frame.f_code
+        if step is None or not self._is_alert:
+            return
+        if code.co_name == "__init__" and is_generated(code.co_filename):
+            if step.label.kind in REBOOTS and self.code.defines(type(frame.f_locals.get("self"))):
+                step.is_elsewhere = True
+                self._credit(step, Work.GETTER)
+        elif is_own(code.co_filename) or has_flaws(module_of(frame)):
+            outermost = code.co_qualname.partition(".<locals>")[0]
+            is_probed = (code.co_filename, outermost) in self._probed_names
+            if (not is_probed or code.co_name == "<lambda>") and not self.code.is_known_not_to_own(
+                code
+            ):
+                step.is_elsewhere = True
+                self._met.add(module_of(frame))
+
+    def gathered(self, results: object) -> None:
+        """See `LineRecorder`."""
+        for result in results if type(results) is list else ():
+            self._note_caught(Handler(is_broad=True, is_empty=True), result)
+
+    def _note_caught(self, handler: Handler, error: object) -> None:
+        step = self._step
+        if step is None or self._observers or not isinstance(error, Exception):
+            return
+        if not step.is_alone or isinstance(error, StopIteration):
+            return
+        if raised_by_code(error, self.adapter):
+            step.caught.append((handler, isinstance(error, BUGS), _origin(error)))
+
+    def close(self) -> None:
+        """See `LineRecorder`."""
+        self._finish()
+        self.session = None
+        super().close()
+
+
+def _is_heartbeat(stack: list[Site]) -> bool:
+    """True for a statement that a periodic loop runs whatever the state is."""
+    for site in stack:
+        if site.is_conditional or site.is_periodic:
+            return site.is_periodic
+    return False
+
+
+def _origin(error: BaseException) -> tuple[str, ...]:
+    """The class of an exception, and the project's innermost function, file and line."""
+    frames = list(traceback.walk_tb(error.__traceback__))
+    own = [(frame, line) for frame, line in frames if is_own(frame.f_code.co_filename)]
+    frame, line = (own or frames)[-1]
+    return type(error).__name__, frame.f_code.co_qualname, frame.f_code.co_filename, str(line)
+
+
+def current_record() -> StepRecord | None:
+    """The record that is being made."""
+    return _record
+
+
+def hosted_objects() -> HostedObjects | None:
+    """The objects of the session that is being recorded."""
+    return _record.session.objects if _record and _record.session else None
+
+
+def count_trial(fact: Fact, steps: Iterable[Label]) -> None:
+    """Count a run with a crash or an overlap for the actions in it."""
+    if _record is not None:
+        for action in {label.action for label in steps}:
+            _record.table.count(fact, action)
+
+
+@contextmanager
+def recording(
+    adapter: AnyAdapter, spec: type | None = None, module: ModuleType | None = None
+) -> Iterator[StepRecord]:
+    """Record the steps within a block, also those of forks. `module` is that of the adapter."""
+    global _record
+    outer = _record
+    if outer is not None and outer.adapter is adapter:
+        yield outer
+        return
+    home = adapter.implementation if isinstance(adapter, DirectAdapter) else type(adapter)
+    if module is None or not is_code(module.__name__):
+        module = inspect.getmodule(home) or ModuleType("adapter")
+    with closing(StepRecord(adapter, spec, module)) as record:
+        record.watch_modules(record.code.modules)
+        _record = record
+        try:
+            yield record
+        finally:
+            _record = outer

@@ -1,0 +1,56 @@
+"""Notices objects of the code that go on working after their host has crashed."""
+
+from __future__ import annotations
+
+import gc
+import weakref
+from collections.abc import Callable, Iterable
+from types import MethodType
+
+from .table import SharedTable
+
+_OUTLIVED = "outlived"
+_HANDED_OVER = "handed over"
+
+
+class HostedObjects:
+    """The objects that the adapter has made or called in the hosts of one session.
+
+    An object that is given to another one of its host is a store, and is meant to survive.
+    """
+
+    def __init__(self, table: SharedTable) -> None:
+        self._table = table
+        self.entered: list[str] = []
+        self._lives: dict[str, int] = {}
+        self._known: dict[tuple[str, int], tuple[Callable[[], object], int]] = {}
+
+    def crash(self, host: str) -> None:
+        """Begin a new life of a host."""
+        self._lives[host] = self._lives.get(host, 0) + 1
+
+    def made(self, target: object, parts: Iterable[object]) -> None:
+        """Note an object of the present life, with the objects that it is made of."""
+        host = self.entered[-1]
+        reference = weakref.ref(target) if type(target).__weakrefoffset__ else lambda: target
+        self._known[host, id(target)] = reference, self._lives.get(host, 0)
+        for part in parts:
+            kind = type(part.__self__ if type(part) is MethodType else part)
+            if kind is not type(target) and kind.__module__ != "builtins":
+                self._table.note(_HANDED_OVER, host, kind.__name__)
+
+    def called(self, target: object, *, has_memory: bool) -> None:
+        """Note that the adapter lets an object take a step."""
+        host = self.entered[-1]
+        reference, life = self._known.get((host, id(target)), (None, 0))
+        if reference is None or reference() is not target:
+            parts = gc.get_referents(target)
+            self.made(target, [*parts, *gc.get_referents(*(x for x in parts if type(x) is dict))])
+        elif has_memory and life < self._lives.get(host, 0):
+            self._table.note(_OUTLIVED, host, type(target).__name__)
+
+
+def survivors(table: SharedTable) -> list[str]:
+    """The classes whose objects have kept their memory through a crash."""
+    outlived = table.notes(_OUTLIVED)
+    return sorted({kind for host, kind in outlived if not table.has(_HANDED_OVER, host, kind)})

@@ -1,0 +1,176 @@
+"""Computes the evidence of a campaign and its doubts from the record."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import replace
+
+from quorate.language.base.diagnostics import read_source
+from quorate.language.base.kinds import Kind
+from quorate.support.files import from_here
+from quorate.support.omissions import Omission, OmissionKind, SourceLine
+from quorate.support.suggestions import suggestion
+
+from .echoes import RESULT, EchoSearch
+from .elsewhere import UNTRACEABLE
+from .modules import imported_by
+from .record import ADAPTER_LINES, REBOOTS, Fact, StepRecord
+from .summary import ActionEvidence, CodeRan, Evidence
+from .survivors import survivors
+
+NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
+_RULES = "0.4"
+_OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
+
+
+class RecordReader:
+    """Reads a finished record. `kinds` has those of the spec's actions."""
+
+    def __init__(self, record: StepRecord, kinds: Mapping[str, Kind]) -> None:
+        self._record = record
+        self._table = record.table
+        self._kinds = kinds
+        self._ran = record.lines_ran()
+        actions = tuple(map(self._action, kinds))
+        files = record.files()
+        if not (files or record.is_apart or self._table.notes(Fact.ELSEWHERE)):
+            files = record.files(ADAPTER_LINES)
+        self.evidence = Evidence(files, actions, self._unseen(actions))
+
+    def _action(self, name: str) -> ActionEvidence:
+        table = self._table
+        kind = self._kinds[name]
+        only_stops = kind is Kind.CRASH and not table.has(Fact.IN_PLACE, name)
+        return ActionEvidence(
+            action=name,
+            ran=CodeRan.YES if table.has(Fact.RAN, name) else self._record.without_lines(name),
+            steps=table.total(Fact.STEPS, name),
+            crashes=table.total(Fact.CRASHES, name),
+            overlaps=table.total(Fact.OVERLAPS, name),
+            refusals=table.total(Fact.REFUSALS, name),
+            adapter_refusals=table.total(Fact.ADAPTER_REFUSALS, name),
+            is_declared=name in self._record.declared,
+            because=self._record.declared.get(name, ""),
+            needs_code=not (kind in _OF_NETWORK or only_stops),
+        )
+
+    def _unseen(self, actions: tuple[ActionEvidence, ...]) -> str:
+        if self._record.is_apart:
+            return "the code runs in other processes"
+        if self._table.is_full:
+            return "the code has more files than the record can hold"
+        unseen = [x for x in actions if x.steps and x.needs_code and x.ran is CodeRan.UNSEEN]
+        if not unseen:
+            return ""
+        names = ", ".join(one.action for one in unseen)
+        return f"any code of {names} is in the adapter's file, a library or another process"
+
+    def never_ran(self) -> tuple[SourceLine, ...]:
+        """The functions that have not run, but for special methods. `text` is the qualified name.
+
+        If none ran and the code may be in another process, nothing is claimed.
+        """
+        watched = {
+            (function.code.co_filename, function.code.co_qualname, function.line): first
+            for function, first in self._record.functions.items()
+            if function.is_expected and not function.code.co_name.endswith("__")
+        }
+        missed = [key for key, first in watched.items() if first.lines[0] not in self._ran[key[0]]]
+        if len(missed) == len(watched) and self.evidence.unseen:
+            return ()
+        outer = {(file, name) for file, name, _ in missed}
+        places = [
+            SourceLine(from_here(file), line, name)
+            for file, name, line in missed
+            if (file, name.rpartition(".<locals>")[0]) not in outer
+        ]
+        return tuple(sorted(places, key=lambda place: (place.file, place.line)))
+
+    @property
+    def ran_no_code(self) -> bool:
+        """True if the code was seen to stand still in every step."""
+        table = self._table
+        if table.notes(Fact.WORKED) or self.evidence.unseen or self._may_hide_code():
+            return False
+        taken = [action for action in self.evidence.actions if action.steps]
+        others = [action for action in taken if self._kinds[action.action] not in REBOOTS]
+        if not others or any(table.has(Fact.ELSEWHERE, action.action) for action in others):
+            return False
+        if any(action.ran is CodeRan.YES for action in others) or not self._record.is_separate:
+            return False
+        tests_recovery = table.notes(Fact.RAN) and all(action.is_declared for action in others)
+        return bool(self.never_ran()) and not tests_recovery
+
+    def _may_hide_code(self) -> bool:
+        code = self._record.code
+        mixed = (
+            module for module in code.modules if vars(module).get("__file__") in code.mixed_files
+        )
+        imported = (name for module in mixed for name in imported_by(module.__name__))
+        return bool(self._table.notes(Fact.NEARBY)) or not UNTRACEABLE.isdisjoint(imported)
+
+    def omissions(self) -> list[Omission]:
+        """The doubts that the record raises, and the declarations that have no effect."""
+        return [*self._played(), *self.false_states(), *self._dropped(), *self._misspelt()]
+
+    def false_states(self) -> list[Omission]:
+        """The doubts that the states which the adapter has shown were those of the real code."""
+        return [*self._survivors(), *self._echoes()]
+
+    def _played(self) -> Iterator[Omission]:
+        names = [x.action for x in self.evidence.played if x.needs_code and not x.is_declared]
+        declared = [name for name in self._record.declared if name in self._kinds]
+        line = f"plays = {(*declared, *names)}".replace("'", '"')
+        remedy = (
+            "none of the code ran in these steps, so let `apply` call it, or add "
+            f"`{line}` to the adapter if it is meant to play them"
+        )
+        for doubt in OmissionKind.UNDRIVEN_ACTION.each(names):
+            yield replace(doubt, own_remedy=remedy, since=_RULES)
+
+    def _survivors(self) -> Iterator[Omission]:
+        crashes = tuple(name for name, kind in self._kinds.items() if kind in REBOOTS)
+        for name in survivors(self._table):
+            detail = "the object has outlived the crash of its host"
+            doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
+            remedy = f"after `crash()`, replace it with a new `{name}(...)`"
+            yield replace(doubt, steps=crashes, own_remedy=remedy, since=_RULES)
+
+    def _echoes(self) -> Iterator[Omission]:
+        changes = self._table.notes(Fact.CHANGED)
+        variables = {name for name, action in changes if action not in self._record.declared}
+        fixed_keys = {name for name, _ in changes if not self._table.has(Fact.NEW_KEYS, name)}
+        echoed = set()
+        for file in self._table.sets(ADAPTER_LINES):
+            with suppress(OSError, SyntaxError):  # It has been edited since.
+                search = EchoSearch(ast.parse(read_source(file)), self._ran[file], fixed_keys)
+                echoed |= search.echoed(variables)
+        for name in sorted(echoed):
+            doubt = OmissionKind.HIDDEN_STATE.of(name, "the adapter takes its value from `after`")
+            remedy = f'let `project` read it from the code, as in `"{name}": self.server.{name}`'
+            if name == RESULT:
+                remedy = "let `apply` return the code's own answer"
+            steps = tuple(action for variable, action in changes if variable == name)
+            yield replace(doubt, steps=steps, own_remedy=remedy, since=_RULES)
+
+    def _dropped(self) -> Iterator[Omission]:
+        for action, error, function, file, line in self._table.notes(Fact.DROPPED):
+            detail = f"the adapter has dropped it in {action}, which the spec allows"
+            place = SourceLine(from_here(file), int(line), function)
+            doubt = OmissionKind.STORED_EXCEPTION.of(f"{error} in {function}", detail, place)
+            remedy = (
+                "let it leave `apply`; if it is the code's answer, write "
+                f"`except {error}: return ...` with the spec's result"
+            )
+            yield replace(doubt, own_remedy=remedy, since=_RULES)
+
+    def _misspelt(self) -> Iterator[Omission]:
+        for name in self._record.declared:
+            if name not in self._kinds:
+                hint = suggestion(name, self._kinds)
+                yield OmissionKind.UNUSED_ASSUMPTION.of(f"`{name}` in `plays`", hint)
+        for name in ("play", "played", "plays_actions"):
+            if isinstance(getattr(self._record.adapter, name, None), tuple | list | set | dict):
+                yield OmissionKind.UNUSED_ASSUMPTION.of(f"`{name}`", "the attribute is `plays`")
