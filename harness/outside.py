@@ -21,6 +21,7 @@ _SLOTS = 256  # the number of notes
 _SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
 _OMITTED = "o"  # marks a note that has the name of an omission's kind, and its subject
+_BROKEN = "f"  # marks a note that has a claim which was false, and the actions before that
 _RESOURCE = "s"  # marks a note that has the profile of a resource in use
 
 _record: OutsideRecord | None = None
@@ -81,6 +82,11 @@ class OutsideRecord:
         """The notes of one kind, sorted."""
         return self._notes(contact.value)
 
+    def broken_claims(self) -> dict[str, str]:
+        """The claims that were false in the code's state, each with the last actions of one run."""
+        notes = (note.partition("\n") for note in self._notes(_BROKEN))
+        return {claim: actions for claim, _, actions in notes}
+
     def _notes(self, mark: str) -> list[str]:
         slots = (self._table[start : start + _SLOT] for start in range(0, _SLOTS * _SLOT, _SLOT))
         notes = (slot.rstrip(b"\0").decode(errors="ignore") for slot in slots if slot[0])
@@ -123,6 +129,13 @@ def note_omission(omission: Omission, where: str = "") -> None:
     """Note something that a run has left open, if a record is being made."""
     if _record is not None:
         _record.omit(omission.kind, f"{omission.subject} ({where})" if where else omission.subject)
+
+
+def note_broken(claims: Iterable[str], actions: str) -> None:
+    """Note claims that are false in the code's state. No stage can then excuse them in silence."""
+    for claim in claims:
+        if _record is not None and claim not in _record.broken_claims():
+            _record._add(f"{_BROKEN}{claim}\n{actions}")
 
 
 def has_blocked(line: str) -> bool:

@@ -26,7 +26,7 @@ from .inputs import ConformanceOptions, ExploredInstance, explore
 from .result import Conformance, DivergenceGroup
 from .runner.timeouts import StopReason
 from .tested_guards import combined
-from .totals import total, total_overlaps, with_contacts
+from .totals import total, total_overlaps, with_broken_claims, with_contacts
 from .transitions.search import TransitionTester
 from .turns import Task
 from .wrong_results import result_group
@@ -109,7 +109,9 @@ class _Campaign(CampaignWork):
                 self.reasons.append(str(stall))
         with strict_awaiting(self.adapter):
             found = self._result()
-        return replace(found, conformance=with_contacts(found.conformance, record))
+        claims = None if self.family is None else self.family.properties
+        result = with_broken_claims(found.conformance, record, claims)
+        return replace(found, conformance=with_contacts(result, record))
 
     def may_be_disturbed(self, found: CampaignResult) -> bool:
         """True if a failure may stem from sessions in several workers that share a file."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -12,6 +12,7 @@ from quorate.harness.outside import Contact, OutsideRecord
 from quorate.language.ir.bounds import highest_bounds
 from quorate.language.ir.nodes import SpecIR
 
+from ..judge.claims import broken_claim_doubt
 from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
 
@@ -93,6 +94,19 @@ def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
     if result.control is Control.SCHEDULED and record.places(Contact.BLOCKED):
         result = replace(result, reasons=("the code blocks outside the scheduler", *result.reasons))
     return result
+
+
+def with_broken_claims(
+    result: Conformance, record: OutsideRecord, claims: Collection[str] | None
+) -> Conformance:
+    """Add a doubt for each of some claims, or of all, that was false and has no finding."""
+    found = {group.guard.claim for group in result.tolerated if group.guard}
+    doubts = [
+        broken_claim_doubt(claim, f"after {actions or 'a step'}, in a run that was excused")
+        for claim, actions in record.broken_claims().items()
+        if claim not in found and (claims is None or claim in claims)
+    ]
+    return result if result.divergences else replace(result, left_out=(*result.left_out, *doubts))
 
 
 def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:

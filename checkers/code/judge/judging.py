@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from quorate.harness.designs import state_like
 from quorate.harness.history import Call, FreeRun, History, Observation, Reboot
 from quorate.harness.lockstep.coverage import hidden_parts
 from quorate.harness.lockstep.results import result_differences
@@ -15,6 +16,7 @@ from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
+from .claims import broken_invariants
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks
@@ -31,6 +33,7 @@ class Judgement:
     2. It `is_exact` if each step has happened wholly or not at all, and no message was lost.
     3. It passes only because the `excused` variables may lag, although the host may store them.
     4. It `is_undecided` if the spec does not have the path, or too many states to tell.
+    5. The `broken` invariants are false in an observation that it explains all the same.
     """
 
     is_explained: bool
@@ -39,6 +42,7 @@ class Judgement:
     is_exact: bool = False
     excused: tuple[str, ...] = ()
     is_undecided: bool = False
+    broken: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.is_explained
@@ -111,6 +115,14 @@ class Judge:
             return self._judged(history, search)
         return found
 
+    def broken(self, expected: Named, shown: Named) -> list[str]:
+        """The invariants that hold in a state of the spec, but not in what code shows instead."""
+        if not state_differences(expected, shown):
+            return []
+        semantics = self._spec.semantics
+        state = state_like(semantics, tuple(expected[name] for name in semantics.variables))
+        return [] if state is None else broken_invariants(semantics, state, shown)
+
     def can_leave(self, history: History, orders: Iterable[Sequence[Label]]) -> bool:
         """True if one of some orders of steps leaves the spec's types, after a history's path."""
         starts = self._spec.starts(history)
@@ -182,7 +194,10 @@ class Judge:
             best = [x for x in fitting if x.is_exact] or fitting
             shortest = min((x.explanation.order for x in best), key=len)
             excused = _excused(fitting, search)
-            found = Judgement(True, shortest, is_exact=best[0].is_exact, excused=excused)
+            broken = found.broken + self._broken_in(best[0], event.state)
+            found = Judgement(
+                True, shortest, is_exact=best[0].is_exact, excused=excused, broken=broken
+            )
             explanations = [self._settled(x, event.state, search) for x in best]
             last_look = at
         return found
@@ -204,6 +219,13 @@ class Judge:
             else:
                 wrong[name] = found
         return _Comparison(explanation, wrong, frozenset(lagging), frozenset(lost))
+
+    def _broken_in(self, fit: _Comparison, observed: Named) -> tuple[str, ...]:
+        """The invariants that are false where the code may differ. What may lag is left out."""
+        if not (fit.lost or fit.explanation.is_beyond):
+            return ()
+        shown = {name: value for name, value in observed.items() if name not in fit.lagging}
+        return tuple(broken_invariants(self._spec.semantics, fit.explanation.state, shown))
 
     def _is_sound(self, explanation: Explanation) -> bool:
         """False if the invariants need the record that an explanation leaves out."""

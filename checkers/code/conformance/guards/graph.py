@@ -86,13 +86,6 @@ class Counterexample(NamedTuple):
     claim: str
 
 
-class SearchResult(NamedTuple):
-    """A counterexample, if there is one, and True if a search for one has come to its end."""
-
-    found: Counterexample | None
-    is_complete: bool
-
-
 class UnguardedGraph:
     """The graph of one instance. A search calls `tick` for each new state, which may raise."""
 
@@ -295,8 +288,6 @@ class UnguardedGraph:
 
     def _violation(self, edge: Edge, came: dict[int, Edge]) -> str:
         """The claim that an edge is expected to break; empty if none."""
-        if edge.reaction not in (None, Reaction.UNSEEN):
-            return ""
         if self.trap_of(edge) is TrapKind.ASSERT:
             return ASSERTION
         if not (false := self.false_claims(edge)):
@@ -305,11 +296,13 @@ class UnguardedGraph:
         return next(iter(self.rule.counting(false, dropped)), "")
 
     def search(
-        self, seeds: Iterable[Edge], is_usable: Callable[[Edge], bool], most: int
-    ) -> SearchResult:
+        self, seeds: Iterable[Edge], is_usable: Callable[[Edge], bool], most: int, *, of_code: bool
+    ) -> tuple[Counterexample | None, bool]:
         """Find a shortest counterexample that leaves the design by one of the `seeds`.
 
         It takes only forbidden steps that are usable, and visits at most so many other states.
+        A search `of_code` goes by the code's reactions, where they are known. The second result is
+        True if the search has come to its end.
         """
         order = count()
         heap = [(self._depth[edge.source], next(order), edge) for edge in seeds]
@@ -319,11 +312,12 @@ class UnguardedGraph:
         with self.semantics.machine.entered():
             while heap:
                 depth, _, edge = heapq.heappop(heap)
-                if edge.is_closed or (edge.dropped and not is_usable(edge)):
+                if (of_code and edge.is_closed) or (edge.dropped and not is_usable(edge)):
                     continue
-                if claim := self._violation(edge, came):
-                    return SearchResult(Counterexample(self.run_over(edge, came), claim), True)
-                end = edge.end
+                is_judged = of_code and edge.reaction not in (None, Reaction.UNSEEN)
+                if not is_judged and (claim := self._violation(edge, came)):
+                    return Counterexample(self.run_over(edge, came), claim), True
+                end = edge.end if of_code else edge.target
                 if end is None or end in came or end in self.came:
                     continue
                 if len(came) >= most:
@@ -335,7 +329,7 @@ class UnguardedGraph:
                     self.tick()
                 for later in self._possible(end):
                     heapq.heappush(heap, (depth + 1, next(order), later))
-        return SearchResult(None, is_complete)
+        return None, is_complete
 
     def run_over(self, last: Edge, came: dict[int, Edge]) -> list[Edge]:
         """The run that ends with an edge, given how it `came` to states outside the design."""

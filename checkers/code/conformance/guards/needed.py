@@ -51,16 +51,17 @@ class GuardNeeds:
         unasked = _by_guard(graph.withheld)
         self.withheld = {x: "" for x in unasked if rule.doubt(x) and not rule.is_bound(x)}
         most = max(self.states // max(len(asked) + len(unasked), 1), LEAST_STATES)
+        search = partial(graph.search, most=most, of_code=False)
         for guard, edges in asked.items():
             if guard in self.needed:
                 continue
-            found, is_complete = graph.search(edges, partial(_may_be_asked, guard), most)
+            found, is_complete = search(edges, partial(_may_be_asked, guard))
             if found is not None:
                 self.needed[guard] = found
             elif is_complete or rule.is_bound(guard):
                 self.unneeded.add(guard)
         for guard, edges in unasked.items():
-            found, is_complete = graph.search(edges, partial(_drops_only, guard), most)
+            found, is_complete = search(edges, partial(_drops_only, guard))
             if found is not None and rule.doubt(guard):
                 self.withheld[guard] = found.claim
             elif found is not None:

@@ -95,9 +95,10 @@ class GuardProposer:
     def _lead_on(self, is_usable: Callable[[Edge], bool]) -> Runs:
         """Lead the code to violations, over some of the forbidden steps."""
         graph = self._graph
+        most = self._record.needs.states
         for _ in range(_ROUNDS):
             try:
-                found, _ = graph.search(graph.forbidden, is_usable, self._record.needs.states)
+                found, _ = graph.search(graph.forbidden, is_usable, most, of_code=True)
             except GivenUp:  # The graph keeps its states, so the next search gets further.
                 yield []
                 continue

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
 from quorate.language.guards import Guard
@@ -57,6 +57,7 @@ class GuardRecord:
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
         self._broken: dict[str, list[Edge]] = {}
+        self._differing: list[Edge] = []  # a run of the spec that the code has not followed
         self._named: set[str] = set()  # the broken claims that an undecided guard names
 
     @property
@@ -69,6 +70,8 @@ class GuardRecord:
         """Note the latest step of a session. If it has broken a claim, the result will say so."""
         self.steps += 1
         seen = session[-1].seen
+        if session[-1].is_surprising and all(map(self.graph.is_of_design, session)):
+            self._differing = self._differing or list(session)
         if seen and seen.broken and seen.broken.is_broken:
             # Code that has queued a refused request takes two steps at once.
             may_queue = any(step.reaction is Reaction.REFUSED for step in session)
@@ -171,17 +174,21 @@ class GuardRecord:
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
             findings=tuple(finding_of(graph, run) for run in self.violations.values()),
-            omissions=(*self._unnamed_claims(), *self._limits()),
+            omissions=(*self._other_doubts(), *self._limits()),
             steps=self.steps,
             is_late=self.is_late,
         )
 
-    def _unnamed_claims(self) -> Iterator[Omission]:
-        """A doubt for each claim that has broken, unless a finding or another doubt has it."""
+    def _other_doubts(self) -> Iterator[Omission]:
+        """The doubts about broken claims and differences that no verdict on a guard has."""
         named = self._named.union(run[-1].violation for run in self.violations.values())
         for claim, session in self._broken.items():
             if claim not in named:
                 yield broken_claim_doubt(claim, f"after {_steps(session)}")
+        if (run := self._differing) and not self.violations:
+            subject = f"the code differs from the spec in {run[-1].label.action}"
+            doubt = OmissionKind.UNDECIDED_STEP.of(subject, f"in the run {_steps(run)}")
+            yield replace(doubt, own_remedy="repair the code or the spec", since="0.4")
 
     def _unfollowed(self) -> list[Guard]:
         """The guards that the code lacks, if not all that can come of it is known."""

@@ -17,6 +17,7 @@ from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
+from quorate.harness.outside import note_broken
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -29,7 +30,7 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
-from ..probes.probes import StepMoment
+from ..probes.probes import StepMoment, projected
 from ..probes.probing import StepProber, awaits_of, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
@@ -393,6 +394,23 @@ class OverlapTester(CaseRunner):
                 found = _Skipped(label, words, is_assumed=self._is_assumed(state, label))
         return found
 
+    def _watch(self, driver: SessionDriver, step: OverlappingStep) -> None:
+        """Have the invariants judged after a step that is no part of a history."""
+        if not driver.loop.servers.is_used:  # There, each look takes round trips.
+            shown = projected(driver.session)
+            note_broken(self._judge.broken(step.after, shown), step.label.action)
+
+    def _watch_order(self, case: OverlapCase, labels: Sequence[Label], history: History) -> None:
+        """Have the invariants judged after each step, up to one that the world would not take."""
+        state = case.states[-1]
+        looks = (event for event in history.events if isinstance(event, Observation))
+        for label, look in zip(labels, looks, strict=False):
+            if taken := self._paths.taken(state, [label]):
+                state = taken[0][1]
+            elif label.kind is Kind.DELIVER or self._is_assumed(state, label):
+                return
+            note_broken(self._judge.broken(self._paths.named(state), look.state), label.action)
+
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
         firsts = [lane[0] for lane in case.lanes]
@@ -438,6 +456,7 @@ class OverlapTester(CaseRunner):
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
         moments = (await StepProber(driver, first, restored).for_overlap()).moments
+        self._watch(driver, first)
         return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
 
     def _first_moments(self, case: OverlapCase) -> list[StepMoment] | _Skipped:
@@ -454,6 +473,8 @@ class OverlapTester(CaseRunner):
                 awaits = tuple(
                     x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
                 )
+                if second.before != second.after:
+                    self._watch(driver, second)
             return [
                 (
                     (case.kinds, moment.awaits, moment.is_repeat, awaits),
@@ -467,7 +488,9 @@ class OverlapTester(CaseRunner):
     def _probed(
         self, case: OverlapCase, probe: Callable[[SessionDriver], Awaitable[list[T]]]
     ) -> list[T] | _Skipped:
+        self._on_way = self._watch
         found, ending = self._ran(case, probe)
+        self._on_way = None
         if found is None and ending is not None and ending.signature != BLOCKS:
             return _Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
         return found or []
@@ -509,6 +532,7 @@ class OverlapTester(CaseRunner):
                 done, ending = self._ran(case, partial(self._one_by_one, case, order, runs.append))
                 history = runs[0].history if runs else self._paths.history(case)
                 if not done or ending or not self._judge.judge(replace(history, strict=False)):
+                    self._watch_order(case, [step.label for step in order], history)
                     return self._skipped(case, [step.label for step in order], history)
                 case = replace(case, strict=case.strict and bool(self._judge.judge(history)))
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.

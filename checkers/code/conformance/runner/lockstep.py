@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from copy import deepcopy
 from enum import Enum
-from functools import lru_cache, partial
+from functools import cache, lru_cache, partial
 from operator import methodcaller
 from typing import NamedTuple
 
@@ -23,8 +24,10 @@ from quorate.harness.lockstep.session_run import (
 )
 from quorate.harness.lockstep.setup import SessionSetup
 from quorate.harness.lockstep.torn_steps import ends_after_crash
+from quorate.harness.outside import note_broken
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
+from quorate.language.observable import observable
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
@@ -34,6 +37,7 @@ from quorate.support.plurals import counted
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, stored
 
+from ...judge import Judge
 from .runs import AllowedStep, ForbiddenStep, KeyedStep, ProposedStep
 from .timeouts import StopReason, run_with_timeouts
 
@@ -78,6 +82,7 @@ class Runner:
         self.steps = 0
         self.tears = 0
         self._flaws = flaws
+        self._judge = cache(lambda: Judge(observable(instance)))
         self._actions = instance.ir.actions
         self._is_passive = is_passive(instance.ir)
         self._spare = LONG_WAIT
@@ -198,18 +203,30 @@ class Runner:
         match step:
             case AllowedStep(label, before, after, torn_from):
                 self.steps += 1
-                session.step(label, before, after)
+                try:
+                    session.step(label, before, after)
+                except ReplayStopped as stopped:
+                    if stopped.differences or stopped.outcome is Outcome.STEP_REFUSED:
+                        self._judge_claims(label, after)
+                    raise
                 if torn_from is not None:
                     self._tear(session, torn_from, label)
                 return after
             case ForbiddenStep(label, before, is_allowed, refusals):
                 is_ignored = session.attempt(label, before, is_allowed)
                 refusals[label.action] += is_ignored
+                if not is_ignored:
+                    self._judge_claims(label, before)
                 return before if is_ignored else None
             case KeyedStep():
                 self.steps += 1
                 self._step_of_key(session, step)
                 return None
+
+    def _judge_claims(self, label: Label, expected: Named) -> None:
+        """Have the invariants judged where the code has left the spec, which a stage may excuse."""
+        with suppress(ReplayStopped, UsageError):
+            note_broken(self._judge().broken(expected, self.session.project()), label.action)
 
     def _step_of_key(self, session: SessionRun, step: KeyedStep) -> None:
         session.select_key(step.key)

@@ -44,6 +44,7 @@ from quorate.harness.event_loop.scheduler import (
 from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
+from quorate.harness.outside import note_broken
 from quorate.harness.servers.protocols import DATABASE_LIBRARIES
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
@@ -131,6 +132,7 @@ class CaseRunner(ABC):
         self._subjects = TrialSubjects(self.adapter, self.instance, self._judge, self._paths)
         self._guards = GuardTrials(self.instance)
         self._deadline = NO_DEADLINE
+        self._on_way: Callable[[SessionDriver, OverlappingStep], None] | None = None
         self.has_paused = False
         self._finished: list[tuple[Hashable, Any]] = []
         self._recalled: dict[Hashable, Any] = {}
@@ -188,6 +190,8 @@ class CaseRunner(ABC):
                 )  # It shows if `project` waits, and drivers get to know servers.
             for step in self._paths.steps(case.states, case.labels):
                 await driver.step(*step)
+                if self._on_way is not None:
+                    self._on_way(driver, step)
                 if step.label.kind is Kind.CRASH:  # It has lost nothing.
                     loop.files.disk.settle(lambda _: True)
             await work(driver)
@@ -439,7 +443,9 @@ async def observed(
         return judgement.is_exact if exact else judgement.is_explained
 
     is_right, _ = await until(driver, agrees)
-    return tried[-1 if is_right else 0]
+    judgement, history = tried[-1 if is_right else 0]
+    note_broken(judgement.broken, ", ".join(label.action for label in judgement.order))
+    return judgement, history
 
 
 def begun(
