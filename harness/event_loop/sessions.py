@@ -45,6 +45,7 @@ class SessionDriver:
     step has read the state, `seen` is the one that agreed, or else the one right after the step.
     """
 
+    adapter: AnyAdapter
     session: Any = None
     seen: Named | None = None
     points: Any = None
@@ -70,6 +71,7 @@ class SessionDriver:
         self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
     ) -> None:
         """Make the session."""
+        self.adapter = adapter
         if is_threaded(adapter):
             self.loop.threads.service = ThreadedService(self.loop)
         made: Any = adapter.start(dict(parameters), flaws)

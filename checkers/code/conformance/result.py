@@ -361,6 +361,8 @@ class Conformance:
     @property
     def fault_inside_steps(self) -> str:
         """The words for a divergence that has a timeline, after the name of the code."""
+        if self.agreement is ConformanceVerdict.ERROR:
+            return "could not be judged"
         return "fails inside a step" if self.failed_stage is CampaignStage.CRASHES else "has a race"
 
     @property

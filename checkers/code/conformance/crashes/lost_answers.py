@@ -230,7 +230,7 @@ class LostAnswerTester(CaseRunner):
     ) -> tuple[LostAnswers, DivergenceGroup | None]:
         """Try each commit in a sample of `most` steps out of some states."""
         states = sampled(spec, seed)
-        cases = OverlapSampler(states, seed).lone_steps(most, LOST_ANSWER)
+        cases = OverlapSampler(states, seed, self._trusted).lone_steps(most, LOST_ANSWER)
 
         def is_last(found: LostAnswers) -> bool:
             return self.plan.fail_fast and bool(found.failed)

@@ -174,7 +174,7 @@ class CrashTester(CaseRunner):
 
     def _sample(self, states: SampledStates, most: int, seed: int) -> list[OverlapCase]:
         steps = -(-most // 3)
-        sampler = OverlapSampler(states, seed, concurrent=self._concurrent)
+        sampler = OverlapSampler(states, seed, self._trusted, concurrent=self._concurrent)
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
@@ -350,9 +350,8 @@ class CrashTester(CaseRunner):
             struck.doubts.append(OmissionKind.UNJUDGED_FAULT.of(case.steps[0].action, why))
         elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
             first, second = case.steps
-            if not self._is_assumed(case.states[-1], second):
-                order = f"`{second.action}` before `{first.action}`"
-                struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
+            order = f"`{second.action}` before `{first.action}`"
+            struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
         elif probe.is_theirs:
             self._probe = probe
             moments = [moment for moment in probe.moments if not moment.is_repeat]

@@ -386,10 +386,19 @@ class CrashInStep(FaultTrial):
         self._order = judgement.order
         if not is_undone and self._is_between_commits:
             await self._walk_on()
-        elif self._ends(*self._order, label):
+        elif self._ends(*self._order, label) and self._may_retry():
             self._text += ", the step is taken again"
             if await self._agrees_on(label) and is_undone:
                 await self._survive_a_crash()
+
+    def _may_retry(self) -> bool:
+        """False if the step may have happened unseen, and is trusted not to come again then."""
+        done = self._step.label, *self.case.then
+        if self.subjects.trusted.admit(self._start, (done,), [self._step.label]):
+            return True
+        shown = self._history.shown
+        stored = {name: x for name, x in shown.items() if name not in self.case.messages}
+        return all(state_differences(end, stored) for end in self._ends(*done))
 
     @property
     def _is_between_commits(self) -> bool:

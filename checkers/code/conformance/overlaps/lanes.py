@@ -40,6 +40,7 @@ from ...judge import Judgement
 from ..runner.cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
 from ..runner.scheduled import (
+    ADAPTER,
     ClosestOrder,
     TrialSubjects,
     begun,
@@ -292,8 +293,8 @@ class LaneRun:
         """The order of the steps whose last state is most like the code's, and that state."""
         start = self.case.states[-1]
         found = []
-        for order in orders(self._paths.lanes(self.case)):
-            taken = self._paths.taken(start, (*(step.label for step in order), *then))
+        for order in orders(self.case.lanes):
+            taken = self._paths.taken(start, (*order, *then))
             last = taken[-1][1] if taken else start
             differences = state_differences(self._paths.named(last), shown)
             found.append((ClosestOrder(tuple(label for label, _ in taken), differences), last))
@@ -316,10 +317,7 @@ class LaneRun:
         loop = self.driver.loop
         told = self._answers()
         if self._errors:
-            label, _ = told[min(self._errors)]
-            lanes = (at for at, lane in enumerate(case.lanes) if label in lane)
-            name = next(map(partial(lane_name, case.lanes), lanes), label.action)
-            loop.raised(name, self._errors[min(self._errors)], handled=True)
+            loop.raised(ADAPTER, self._errors[min(self._errors)], handled=True)
             return
         nearest = self._nearest(shown, then)[0].showing(shown)
         texts = [step_text(label) + result for label, result in told.values()]

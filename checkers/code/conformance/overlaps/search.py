@@ -17,6 +17,7 @@ from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.outside import note_broken
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
@@ -35,7 +36,7 @@ from ..probes.probing import StepProber, awaits_of, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
 from ..runner.runs import SpecRun
-from ..runner.scheduled import CaseRunner
+from ..runner.scheduled import ADAPTER, CaseRunner
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import RunStates, SampledStates, sampled, spread, steered_actions
@@ -54,7 +55,6 @@ class _Skipped:
     step: Label
     words: str
     kind: OmissionKind = OmissionKind.UNGUARDED_OVERLAP
-    is_assumed: bool = False
 
     def __bool__(self) -> Literal[False]:
         return False
@@ -84,7 +84,9 @@ class OverlapTester(CaseRunner):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        self._sampler = lru_cache(1)(partial(OverlapSampler, concurrent=self._concurrent))
+        self._sampler = lru_cache(1)(
+            partial(OverlapSampler, trusted=self._trusted, concurrent=self._concurrent)
+        )
 
     def searched(
         self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
@@ -102,7 +104,7 @@ class OverlapTester(CaseRunner):
         failed = [case for case in failed if not self._is_too_early(search, case)]
         aimed = len(search.ran)
         if failed:
-            case = min(failed, key=lambda case: len(case.labels))
+            case = min(failed, key=lambda case: (case.fails_in_adapter, len(case.labels)))
             if not states.has_shortest_ways:
                 case = self._shortened(case, self._fails)
             found = self._shown_again(case)
@@ -355,12 +357,11 @@ class OverlapTester(CaseRunner):
             case.actions for case in cases if not case.is_blind
         }
         blind = sum(case.is_blind for case in cases)
-        # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
+        # Nobody can deliver a message before it is sent, and no code refuses a fault.
         unguarded = {
-            (case.states[-1], case.lanes): why.kind.of(why.words)
+            (case.states[-1], case.lanes): self._doubt(case, why)
             for case, why in left_out
-            if not (why.is_assumed or is_trusted(self.adapter, case.steps[-1]))
-            if not is_trusted(self.adapter, why.step)
+            if why.step.kind not in BY_ENVIRONMENT or why.kind is OmissionKind.SEQUENTIAL_FAILURE
             if self._begin_together(case) or case.steps[-1].kind is not Kind.DELIVER
             if why.step.kind is not Kind.DELIVER or self._paths.taken(case.states[-1], [why.step])
         }
@@ -377,6 +378,11 @@ class OverlapTester(CaseRunner):
             blind_actions=names,
         )
 
+    def _doubt(self, case: OverlapCase, why: _Skipped) -> Omission:
+        """The oldest rules pass over a skipped case with a trusted step, even an allowed one."""
+        is_new = any(is_trusted(self.adapter, step) for step in (case.steps[-1], why.step))
+        return replace(why.kind.of(why.words), since="0.4" if is_new else "")
+
     def _skipped(self, case: OverlapCase, labels: Sequence[Label], history: History) -> _Skipped:
         """Blame the last step that the spec forbids, up to the first that it cannot explain."""
         events = history.events
@@ -391,7 +397,7 @@ class OverlapTester(CaseRunner):
             else:
                 when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
                 words = f"`{label.action}` {when} `{other.action}`"
-                found = _Skipped(label, words, is_assumed=self._is_assumed(state, label))
+                found = _Skipped(label, words)
         return found
 
     def _watch(self, driver: SessionDriver, step: OverlappingStep) -> None:
@@ -509,7 +515,7 @@ class OverlapTester(CaseRunner):
         is_interrupted, ending = self._ran(case, partial(self._test, case))
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
             return replace(self._with_sight(case), is_interrupted=bool(is_interrupted)), False
-        fair = self._fair(case, every=True)
+        fair = self._fair(replace(case, fails_in_adapter=ending.raised_by == ADAPTER), every=True)
         if not fair or fair.strict == case.strict:
             return fair, True
         return fair, self._ran(fair, partial(self._test, fair))[1] is not None
@@ -543,7 +549,7 @@ class OverlapTester(CaseRunner):
         return _Skipped(step, f"`{step.action}` before `{restart.action}`")
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
-        every = ([step.label for step in order] for order in orders(self._paths.lanes(case)))
+        every = orders(case.lanes)
         return replace(case, is_blind=self._judge.can_leave(self._paths.history(case), every))
 
     async def _one_by_one(
@@ -568,6 +574,10 @@ class OverlapTester(CaseRunner):
 
 
 def _is_race(judged: tuple[OverlapCase | _Skipped, bool]) -> bool:
-    """True for a failure that cannot turn out to be a mere doubt."""
+    """True for a failure that cannot turn out to be a mere doubt, and is the code's."""
     case, has_failed = judged
-    return has_failed and isinstance(case, OverlapCase) and not case.is_of_restart
+    return (
+        has_failed
+        and isinstance(case, OverlapCase)
+        and not (case.is_of_restart or case.fails_in_adapter)
+    )

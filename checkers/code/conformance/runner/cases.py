@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from operator import methodcaller
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from quorate.harness.event_loop.moments import REQUESTS, SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment
@@ -23,6 +23,7 @@ from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Trace
 
+T = TypeVar("T")
 Lanes = tuple[tuple[Label, ...], ...]
 IN_TURN = "requests in turn"
 """The resource of a moment before a request, from which on the steps take turns at the server."""
@@ -70,6 +71,8 @@ class OverlapCase:
     kinds: tuple[int, ...] = ()
     is_shown: bool = True
     is_interrupted: bool = field(default=True, compare=False)
+    fails_in_adapter: bool = False
+    """True once its run has ended in an exception of the adapter."""
     loss: int = 0
     """The way in which the crash loses unsynced changes; see `Resource.lose_power`."""
 
@@ -203,7 +206,7 @@ class LabelFollower:
         """A case at the end of another way; None if its steps are not as possible there."""
 
         def possible(case: OverlapCase) -> list[int]:
-            ways = ([step.label for step in order] for order in orders(self.lanes(case)))
+            ways = orders(case.lanes)
             return [len(self.taken(case.states[-1], (*way, *case.then))) for way in (*ways, ())]
 
         taken = self.taken(case.states[0], labels)
@@ -235,7 +238,7 @@ def _inferred_client(label: Label) -> str:
     return infer_event(label).target
 
 
-def orders(lanes: Sequence[Sequence[OverlappingStep]]) -> Iterator[tuple[OverlappingStep, ...]]:
+def orders(lanes: Sequence[Sequence[T]]) -> Iterator[tuple[T, ...]]:
     """All ways to run the steps one at a time."""
     if not any(lanes):
         yield ()

@@ -7,6 +7,7 @@ import gc
 import mmap
 import pickle
 import sys
+import traceback
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -23,7 +24,6 @@ from quorate.harness.adapter import (
     is_threaded,
     loses_power,
 )
-from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.intercepting import (
     intercepting,
     number_newer_classes,
@@ -42,14 +42,13 @@ from quorate.harness.event_loop.scheduler import (
     PendingEvent,
 )
 from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
-from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
 from quorate.harness.outside import note_broken
 from quorate.harness.servers.protocols import DATABASE_LIBRARIES
+from quorate.harness.user_errors import is_foreign, raised_by_code
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
-from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.plurals import counted
@@ -70,10 +69,13 @@ from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_meta
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
+from .trust import TrustedSteps
 
 T = TypeVar("T")
 R = TypeVar("R")
 
+ADAPTER = "the adapter"
+"""The name under which an exception ends a run, if it is not the code's."""
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
@@ -111,6 +113,7 @@ class TrialSubjects:
     instance: Instance
     judge: Judge
     paths: LabelFollower
+    trusted: TrustedSteps
 
 
 @dataclass
@@ -129,8 +132,10 @@ class CaseRunner(ABC):
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
         self._judge = Judge(observable(self.instance))
-        self._subjects = TrialSubjects(self.adapter, self.instance, self._judge, self._paths)
-        self._guards = GuardTrials(self.instance)
+        self._trusted = TrustedSteps(self.instance, self.adapter, self._paths)
+        self._subjects = TrialSubjects(
+            self.adapter, self.instance, self._judge, self._paths, self._trusted
+        )
         self._deadline = NO_DEADLINE
         self._on_way: Callable[[SessionDriver, OverlappingStep], None] | None = None
         self.has_paused = False
@@ -154,10 +159,6 @@ class CaseRunner(ABC):
     @abstractmethod
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         """The words for the end of a failed run."""
-
-    def _is_assumed(self, state: State, label: Label) -> bool:
-        """True if no code is expected to refuse a step that the spec forbids in a state."""
-        return self._guards.is_assumed(Assumptions.of(self.adapter), state, label)
 
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""
@@ -197,12 +198,16 @@ class CaseRunner(ABC):
             await work(driver)
         except NondeterministicStep as error:
             not_controlled(loop, error)
+        except Exception as error:
+            if not blame_adapter(driver, error):
+                raise
         loop.scheduler.fault_free = True
         await loop.idle()
         try:
             await driver.close()
-        except Exception:
-            if not case.fault:  # The session need not expect what a fault has left.
+        except Exception as error:
+            # The session need not expect what a fault has left.
+            if not (case.fault or blame_adapter(driver, error)):
                 raise
 
     def _ran(
@@ -357,6 +362,8 @@ class CaseRunner(ABC):
         names = tuple(variable.name for variable in self.instance.ir.variables)
         trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
+        if ending.raised_by == ADAPTER:
+            outcome = Outcome.ADAPTER_ERROR
         label = taken[-1][0] if taken and not case.fault else case.lanes[0][0]
         first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
         return DivergenceGroup(first, 1, trace, found, nearest.shown)
@@ -466,9 +473,21 @@ def begun(
         except NondeterministicStep as error:
             not_controlled(driver.loop, error)
         except Exception as error:  # noqa: BLE001 - whatever the code raises
-            driver.loop.raised(name, error, handled=True)
+            if not blame_adapter(driver, error):
+                driver.loop.raised(name, error, handled=True)
 
     return driver.spawn(when_due(), name)
+
+
+def blame_adapter(driver: SessionDriver, error: Exception) -> bool:
+    """End the run for an exception of the adapter's own. Return False for any other."""
+    frames = traceback.walk_tb(error.__traceback__)
+    is_ours = not any(is_foreign(frame.f_code.co_filename) for frame, _ in frames)
+    if is_ours or isinstance(error, StepRefused) or raised_by_code(error, driver.adapter):
+        return False
+    driver.loop.find_unretrieved()  # A task that has raised is the likelier cause.
+    driver.loop.raised(ADAPTER, error, handled=True)
+    return True
 
 
 def not_controlled(loop: SimulatedLoop, error: object) -> None:

@@ -25,6 +25,7 @@ from quorate.traces.display.events import SYSTEM, message_of
 from quorate.traces.formatting import show
 
 from ..runner.cases import Lanes, OverlapCase, client
+from ..runner.trust import TrustedSteps
 from .priorities import LIVE_READER, pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread
 
@@ -55,7 +56,10 @@ class _Choice(NamedTuple):
 class OverlapSampler:
     """Samples the cases in some states. A `concurrent` node takes several steps at once."""
 
-    def __init__(self, states: SampledStates, seed: int, *, concurrent: bool = False) -> None:
+    def __init__(
+        self, states: SampledStates, seed: int, trusted: TrustedSteps, *, concurrent: bool = False
+    ) -> None:
+        self._trusted = trusted
         self._states = states
         self._chance = Random(seed)
         self._mark = self._chance.getstate()
@@ -83,6 +87,13 @@ class OverlapSampler:
         labels = *way.labels, *(step.label for step in choice.before)
         case = OverlapCase(states, labels, choice.lanes, fault=fault, then=choice.then)
         return replace(case, messages=self._states.messages, kinds=choice.kinds)
+
+    def _is_admitted(self, choice: _Choice) -> bool:
+        lanes = choice.lanes
+        if any(label.kind is not Kind.REQUEST for lane in lanes for label in lane[:-1]):
+            # The next step of its lane can overtake a step that has no answer.
+            lanes = tuple((label,) for lane in lanes for label in lane)
+        return self._trusted.admit(self._states.values(choice.state), lanes, choice.then)
 
     def _after(self, states: Iterable[int], label: Label) -> list[int] | None:
         """The states after a step; None unless each of the states allows it."""
@@ -138,8 +149,8 @@ class OverlapSampler:
             ways = [(x, y) for x in ticks for y in self._affected(state, x) if y.changes]
             firsts = self._some(_of_nodes(states.firsts(state)))
             for first, (tick, taker) in product(firsts, self._some(ways)):
-                if self._is_ousted(first, taker):
-                    lanes = (first.label,), (tick.label, taker.label)
+                lanes = (first.label,), (tick.label, taker.label)
+                if self._is_ousted(first, taker) and self._is_admitted(_Choice(state, lanes)):
                     kind = tick.label.action, taker.label.action, taker.changes
                     choice = _Choice(state, lanes, kinds=self._numbered(state, first, kind))
                     rank = pair_rank(first, taker, interfere=True)
@@ -207,7 +218,9 @@ class OverlapSampler:
             for first in self._some(self._states.firsts(state)):
                 for rank, kind, others in self._beside(state, first):
                     kinds = self._numbered(state, first, kind)
-                    yield rank, _Choice(state, ((first.label,), others), (), kinds)
+                    choice = _Choice(state, ((first.label,), others), (), kinds)
+                    if self._is_admitted(choice):
+                        yield rank, choice
 
     def _beside(
         self, state: int, first: SampledStep
@@ -275,7 +288,8 @@ class OverlapSampler:
         if not ways or self._chance.random() < 0.5:
             steps = (step for step in self._working(ends[0]) if node in (step.node, SYSTEM))
             ways = [(step.label,) for step in steps if self._after(ends, step.label)] or ways
-        return self._case(choice._replace(then=self._chance.choice(ways) if ways else ()))
+        followed = choice._replace(then=self._chance.choice(ways) if ways else ())
+        return self._case(followed if self._is_admitted(followed) else choice)
 
     def longer(self, most: int) -> list[OverlapCase]:
         """Cases of three or four steps."""
@@ -287,9 +301,10 @@ class OverlapSampler:
             state = self._chance.choice(self._states.starts)
             busy = set[str]()
             lanes = [self._lane(state, length, busy) for length in self._chance.choice(_SHAPES)]
-            if all(lanes) and sum(map(len, lanes)) > 2:
+            choice = _Choice(state, tuple(lanes))
+            if all(lanes) and sum(map(len, lanes)) > 2 and self._is_admitted(choice):
                 actions = sorted(tuple(label.action for label in lane) for lane in lanes)
-                yield tuple(actions), _Choice(state, tuple(lanes))
+                yield tuple(actions), choice
 
     def _lane(self, state: int, length: int, busy: set[str]) -> tuple[Label, ...]:
         lane: list[SampledStep] = []
@@ -365,6 +380,7 @@ class OverlapSampler:
                     early = states.step(state, second.label)
                     is_free = self._concurrent or not first.node == second.node != SYSTEM
                     is_free &= bool(early) or second.label.kind is not Kind.DELIVER  # It is sent.
+                    is_free &= self._is_admitted(_Choice(state, ((second.label,),)))
                     first_kind = self._kind(state, first)
                     early_changes = early and early.changes
                     kind = (first_kind, second.label.action, second.changes, early_changes)

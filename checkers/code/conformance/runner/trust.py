@@ -1,0 +1,44 @@
+"""Keeps the steps that an adapter lists in `trusted` to the states in which the spec has them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from quorate.harness.assumptions import Assumptions
+from quorate.harness.false_guards import GuardTrials
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.language.instance import Instance
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label
+
+from .cases import LabelFollower, Lanes, orders
+
+
+class TrustedSteps:
+    """The assumptions of an adapter about the steps of an instance."""
+
+    def __init__(self, instance: Instance, adapter: object, paths: LabelFollower) -> None:
+        self._assumptions = Assumptions.of(adapter)
+        self._names = {entry.action for entry in self._assumptions.entries}
+        self._guards = GuardTrials(instance)
+        self._paths = paths
+
+    def admit(self, start: State, lanes: Lanes, then: Sequence[Label] = ()) -> bool:
+        """True if no trusted guard is false in any order of some lanes, nor in the steps after."""
+        if not any(self._is_listed(label) for lane in (*lanes, then) for label in lane):
+            return True
+        for order in orders(lanes):
+            state = start
+            for label in (*order, *then):
+                if taken := self._paths.taken(state, [label]):
+                    _, state = taken[0]
+                elif self._is_listed(label) and self._guards.is_assumed(
+                    self._assumptions, state, label
+                ):
+                    return False
+        return True
+
+    def _is_listed(self, label: Label) -> bool:
+        """Faults do not count, since they only begin where the spec allows them."""
+        is_named = label.action in self._names or label.kind in self._names
+        return is_named and label.kind not in BY_ENVIRONMENT

@@ -1,0 +1,115 @@
+"""Scheduled runs keep to `trusted`, and tell the adapter's exceptions from the code's."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import when_deep
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
+
+PROJECT = """
+import asyncio
+from pathlib import Path
+from quorate.language.base.kinds import Kind
+from quorate.language import Spec, crash, request, require
+from quorate.harness import Control, Host
+
+class Door(Spec):
+    is_open: bool = False
+
+    @request
+    def open(self) -> None:
+        require(not self.is_open)
+        self.is_open = eval("True")
+
+    @request
+    def shut(self) -> None:
+        require(self.is_open)
+        self.is_open = False
+
+    @request
+    def knock(self) -> None:
+        pass
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+class Code:
+    is_open = False
+
+    async def take(self, action):
+        if action != "knock":
+            if self.is_open == (action == "open"):
+                Path("forbidden").mkdir(exist_ok=True)
+            self.is_open = action == "open"
+        await asyncio.sleep(0)
+
+class Session:
+    def __init__(self):
+        self.code, self.busy, self.most = Code(), 0, 0
+
+    async def apply(self, label, before, after):
+        if label.action == "reboot":
+            return Host("door").crash()
+        self.busy += 1
+        self.most = max(self.most, self.busy)
+        # apply
+        with Host("door"):
+            await self.code.take(label.action)
+        self.busy -= 1
+
+    def project(self):
+        # project
+        return {"is_open": self.code.is_open}
+
+    def close(self):
+        # close
+        pass
+
+class Adapter:
+    control, concurrent, power_loss = Control.SCHEDULED, True, False
+    trusted = ("open", "shut")
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+TRUSTED = '("open", "shut")'
+
+
+def conformed(quorate, old, new, stages):
+    Path("door.py").write_text(PROJECT.replace(old, new))
+    options = "--stages", stages, "--workers", 1, "--schedules", 40
+    return quorate("conform", "door.py", "--against", "door.py:Adapter", *options)
+
+
+@pytest.mark.parametrize(
+    ("trusted", "is_asked"),
+    [
+        ('("open", "shut: self.is_open")', False),
+        ('("open",)', True),
+        *when_deep(("Kind.REQUEST", False)),
+    ],
+)
+def test_a_trusted_step_comes_only_where_the_spec_allows_it(quorate, trusted, is_asked):
+    ran = conformed(quorate, TRUSTED, trusted, "crashes,overlaps")
+    assert ran.status == 0, ran.out + ran.err
+    assert Path("forbidden").exists() is is_asked
+
+
+def test_a_trusted_step_that_may_have_happened_unseen_is_not_retried(quorate):
+    ran = conformed(quorate, "# project", "return {}", "crashes")
+    assert "crashes inside steps" in ran.out
+    assert not Path("forbidden").exists()
+
+
+@pytest.mark.parametrize("method", ["apply", "project", *when_deep("close")])
+def test_an_exception_of_the_adapter_is_no_race(quorate, method):
+    ran = conformed(quorate, f"# {method}", "assert self.most < 2", "overlaps")
+    assert ran.status == 2, ran.out
+    assert "the adapter raised AssertionError" in ran.out + ran.err
