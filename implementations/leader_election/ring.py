@@ -53,14 +53,20 @@ class RingElector(BaseCore[object]):
         successor: str,
         *,
         initiator: bool = True,
+        turns_passive: bool = False,
         flaws: Iterable[str] = (),
     ) -> None:
-        """The initiator with the highest number wins; the other processes only relay."""
+        """The initiator with the highest number wins; the other processes only relay.
+
+        An initiator discards lower numbers, as in `ring-leader-election`. One that `turns_passive`
+        relays them too once it has yielded, as in `chang-roberts`.
+        """
         switch_to_flawed(self, flaws)
         self.name = name
         self.successor = successor
         self.token = Token(number, name)
         self.initiator = self.standing = initiator
+        self.turns_passive = turns_passive
         self.leader: str | None = None
 
     def report(self) -> dict[str, Any]:
@@ -76,7 +82,16 @@ class RingElector(BaseCore[object]):
         number = setup.get("number", int, at)
         initiator = setup.get("initiator", bool, True)
         successor = setup.nodes[at - 1]
-        return cls(setup.name, number, successor, initiator=initiator, flaws=setup.flaws), ()
+        # Only `chang-roberts` has the losses and crashes that a real node meets.
+        elector = cls(
+            setup.name,
+            number,
+            successor,
+            initiator=initiator,
+            turns_passive=True,
+            flaws=setup.flaws,
+        )
+        return elector, ()
 
     def _start(self) -> Effects:
         return self._repeat(self.token) if self.initiator else ()
@@ -103,7 +118,8 @@ class RingElector(BaseCore[object]):
         return token == self.token
 
     def _passes(self, token: Token) -> bool:
-        return token > self.token or not self.standing
+        compares = self.standing if self.turns_passive else self.initiator
+        return token > self.token or not compares
 
     def _repeat(self, message: Token | Elected) -> Effects:
         return Send(self.successor, message), SetTimer(RESEND)

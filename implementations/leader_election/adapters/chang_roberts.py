@@ -32,7 +32,10 @@ class ChangRobertsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         place = self.names.index(name)
         stands = name not in self.relays
         successor = self.names[place - 1]
-        return core.RingElector(name, place, successor, initiator=stands, flaws=self.flaws), ()
+        elector = core.RingElector(
+            name, place, successor, initiator=stands, turns_passive=True, flaws=self.flaws
+        )
+        return elector, ()
 
     def feed(self, name: str, event: Any) -> None:
         """The driver starts a process once, and reads the network only afterwards."""
