@@ -413,7 +413,7 @@ class OverlapTester(CaseRunner):
         for label, look in zip(labels, looks, strict=False):
             if taken := self._paths.taken(state, [label]):
                 state = taken[0][1]
-            elif label.kind is Kind.DELIVER or self._is_assumed(state, label):
+            elif label.kind in (Kind.DELIVER, *BY_ENVIRONMENT):
                 return
             note_broken(self._judge.broken(self._paths.named(state), look.state), label.action)
 
