@@ -41,7 +41,7 @@ PUBLIC = {
             "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
             " JudgesProperty KeyedAdapter ListsEffects LostAnswerAdapter PowerLossAdapter"
             " ZerosAdapter"
-            " NamesNetwork ReportsEffects"
+            " NamesNetwork PlayingAdapter ReportsEffects"
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",
         ),

@@ -43,6 +43,7 @@ class Session:
 
 class Adapter:
     control = Control.SCHEDULED
+    plays = ("expire",)  # Time passes without any code.
 
     def start(self, parameters, flaws):
         return Session()

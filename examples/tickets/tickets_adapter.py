@@ -55,6 +55,7 @@ class Adapter:
     control = Control.SCHEDULED
     concurrent = True
     threaded = True
+    plays = ("expire", "reboot")  # Time passes by itself, and the office has no memory.
 
     def start(self, parameters, flaws):
         return Session()

@@ -22,13 +22,21 @@ class EchoSearch:
     """The flow of the spec's next state through the functions of one file.
 
     `fixed_keys` are the variables that map a fixed set of keys, which an adapter may well list.
+    `methods` are the names of the code's functions.
     """
 
-    def __init__(self, tree: ast.Module, ran: set[int], fixed_keys: Collection[str]) -> None:
+    def __init__(
+        self, tree: ast.Module, ran: set[int], fixed_keys: Collection[str], methods: set[str]
+    ) -> None:
+        self._storing = STORING - methods
         self._ran = ran
         self._fixed_keys = fixed_keys
         definitions = (node for node in ast.walk(tree) if isinstance(node, Definition))
         self._functions = [node for node in definitions if any(map(self._has_run, node.body))]
+        classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
+        self._of_others = {
+            member for one in classes if not _may_be_session(one) for member in one.body
+        }
         self._scope = ""
         self._holds: dict[str, set[str]] = defaultdict(set)
         """The spec's variables in each `.attribute`, `function.local` and `function()`."""
@@ -41,7 +49,7 @@ class EchoSearch:
 
     def echoed(self, variables: Collection[str]) -> set[str]:
         """Those of the variables that `project` has from `after`, and perhaps RESULT."""
-        for function in self._named("apply"):
+        for function in set(self._named("apply")) - self._of_others:
             for name in _parameters(function)[2:3]:
                 self._holds[f"apply.{name}"].add(_WHOLE)
         known = 0
@@ -105,11 +113,11 @@ class EchoSearch:
             for name, value in (*given, *((word.arg, word.value) for word in call.keywords)):
                 self._holds[f"{function.name}.{name}"] |= self._sources(value)
         match call:
-            case ast.Call(ast.Name("setattr"), [_, key, value]):
-                self._holds[f".{_text(key) or _WHOLE}"] |= self._sources(value)
-            case ast.Call(ast.Attribute(target, method)) if method in STORING:
+            case ast.Call(ast.Name("setattr"), [owner, key, value]):
+                self._store(ast.Attribute(owner, _text(key) or _WHOLE), self._sources(value))
+            case ast.Call(ast.Attribute(target, method)) if method in self._storing:
                 for argument in (*call.args, *call.keywords):
-                    # An object of the code may have such a method too. Its attributes are its own.
+                    # An object of a library may have such a method too. Its attributes are its own.
                     self._store(target, self._sources(argument), "[]")
 
     def _callees(self, call: ast.Call) -> list[Definition]:
@@ -122,6 +130,8 @@ class EchoSearch:
         match node:
             case ast.Name(name):
                 return f"{self._scope}.{name}"
+            case ast.Attribute(ast.Name("self"), name):
+                return f"self.{name}"
             case ast.Attribute(attr=name):
                 return f".{name}"
             case ast.Subscript(value) | ast.Starred(value):
@@ -145,8 +155,14 @@ class EchoSearch:
         match node:
             case ast.Name():
                 return self._holds[self._place(node)] | self._holds[f"{self._place(node)}[]"]
-            case ast.Attribute(value, name):
-                places = f".{name}", f".{name}[]", f".{_WHOLE}", self._place(value)
+            case ast.Attribute(value):
+                own = self._place(node)
+                places = (
+                    own,
+                    f"{own}[]",
+                    self._place(ast.Attribute(value, _WHOLE)),
+                    self._place(value),
+                )
                 return {source for place in places for source in self._holds[place]}
             case ast.Subscript(value, key) | ast.Call(ast.Attribute(value, "get"), [key, *_]):
                 sources = self._sources(value)
@@ -173,6 +189,10 @@ class EchoSearch:
         elif isinstance(call.func, ast.Attribute):
             parts.append(call.func.value)
         return {source for part in parts for source in self._sources(part)}
+
+
+def _may_be_session(kind: ast.ClassDef) -> bool:
+    return bool(kind.bases) or any(getattr(one, "name", "") == "project" for one in kind.body)
 
 
 def _parameters(function: Definition) -> list[str]:

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import gc
-import os
 import sys
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Iterable
 from types import CodeType, FrameType, FunctionType, ModuleType
 
 from quorate.language.base.diagnostics import read_source
@@ -124,14 +122,3 @@ def functions_of(modules: list[ModuleType]) -> list[FunctionType]:
     found = [*reachable_functions(modules), *gc.get_referrers(*scopes.values())] if modules else []
     functions = dict.fromkeys(one for one in found if type(one) is FunctionType)
     return [function for function in functions if id(function.__globals__) in scopes]
-
-
-@contextmanager
-def recording_lines(files: Iterable[str | os.PathLike[str]]) -> Iterator[LineRecorder]:
-    """Record the lines that run within a block, in those of some files that are imported."""
-    wanted = set(map(os.path.abspath, files))
-    modules = [module for module in sys.modules.values() if type(module) is ModuleType]
-    modules = [module for module in modules if vars(module).get("__file__") in wanted]
-    with closing(LineRecorder()) as recorder:
-        recorder.watch(functions_of(modules))
-        yield recorder

@@ -12,7 +12,7 @@ from quorate.language.base.sources import class_file, source_files
 from quorate.language.cpython.reachable_code import ReachableCode
 
 from ..user_errors import is_own, uses_harness
-from .modules import implementation_modules
+from .modules import implementation_modules, imported_by
 
 
 class ImplementationCode:
@@ -32,7 +32,8 @@ class ImplementationCode:
             if uses_harness(vars(module)):
                 self._adapter_files.update(source_files(module))
         mixed = self._adapter_files | {file for file, _ in self._harness}
-        self.mixed_files = mixed
+        self._mixed = mixed
+        self.adapter_modules = [x for x in self.modules if self._adapter_files & {*source_files(x)}]
         self._excluded = mixed if self._files - mixed else set()
 
     def owns(self, code: CodeType) -> bool:
@@ -48,6 +49,21 @@ class ImplementationCode:
             return False
         is_known = code.co_filename in self._files or is_own(code.co_filename)
         return is_known and code.co_name != "project"
+
+    def is_separate(self, file: str) -> bool:
+        """True for a file without a session or a spec, unless only the spec has imported it."""
+        return file not in self._mixed and file not in self._behind_spec
+
+    @cached_property
+    def imports(self) -> set[str]:
+        """The modules that those of the adapter import."""
+        return {name for module in self.adapter_modules for name in imported_by(module.__name__)}
+
+    @cached_property
+    def _behind_spec(self) -> set[str]:
+        module = sys.modules.get(self._spec.__module__)
+        names = set(implementation_modules(module)) - self.imports if module else ()
+        return {file for name in names for file in source_files(sys.modules[name])}
 
     def is_beside_session(self, code: CodeType) -> bool:
         """True for a function that is no part of the class of an adapter, a session or a spec."""

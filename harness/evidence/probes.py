@@ -28,6 +28,7 @@ class Switch(ABC):
     """Receives the calls of the probes in one file."""
 
     armed: list[bool]
+    sites: list[Site]
 
     @abstractmethod
     def fire(self, number: int) -> None:
@@ -62,11 +63,12 @@ class Handler:
 class Site:
     """The place of a probe. `lines` has its own, and the `except` or `case` lines before it.
 
-    A statement `is_periodic` if each turn of a heartbeat's loop runs it.
+    `span` has all lines of the statement. It `is_periodic` if each turn of a heartbeat runs it.
     """
 
     function: ProbedFunction
     lines: tuple[int, ...] = ()
+    span: range = range(0)
     is_entry: bool = False
     is_periodic: bool = False
     is_conditional: bool = False
@@ -125,7 +127,8 @@ class ProbedSource:
         for statement in statements:
             span = range(_first_line(statement), (statement.end_lineno or 0) + 1)
             if lines := [line for line in span if line in self._order]:
-                own = replace(site, lines=(*site.lines, *range(span.start, statement.lineno + 1)))
+                heads = range(span.start, statement.lineno + 1)
+                own = replace(site, lines=(*site.lines, *heads), span=span)
                 probed.append(self._probe(own, min(lines, key=self._order.__getitem__)))
                 site = later
                 if not isinstance(statement, Definition | ast.ClassDef):
@@ -205,6 +208,19 @@ def linked(code: CodeType, switch: Switch) -> CodeType:
     return code.replace(
         co_consts=tuple(switch if isinstance(x, str) and x == _SWITCH else x for x in constants)
     )
+
+
+def as_written(code: CodeType, offset: int) -> tuple[CodeType, int]:
+    """The function without probes that a copy stands for, and the same instruction there."""
+    sites = (site for one in code.co_consts if isinstance(one, Switch) for site in one.sites)
+    codes = (site.function.code for site in sites)
+    plain = next((one for one in codes if one.co_firstlineno == code.co_firstlineno), None)
+    if plain is None:
+        return code, offset
+    earlier = [(x.opname, x.positions) for x in written_instructions(code) if x.offset <= offset]
+    twins = [x for x in dis.get_instructions(plain) if (x.opname, x.positions) == earlier[-1]]
+    twins = twins[: earlier.count(earlier[-1])]  # A `finally` block is compiled several times.
+    return (plain, twins[-1].offset) if twins else (code, offset)
 
 
 def written_instructions(code: CodeType) -> Iterator[dis.Instruction]:

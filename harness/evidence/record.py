@@ -39,6 +39,7 @@ __tracebackhide__ = True  # for pytest
 ADAPTER_LINES = "lines of the adapter"
 REBOOTS = Kind.CRASH, Kind.RESTART
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
+_COMPARED = 37  # The first steps show what an action changes, and then one in so many.
 _BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
 
 _record: StepRecord | None = None
@@ -56,11 +57,12 @@ class Fact(StrEnum):
     ALONE = auto()  # A step was taken by itself, and ran no code.
     RAN = auto()
     WORKED = auto()  # A function of the code ran that is no constructor.
+    BUILT = auto()  # A constructor ran.
     WROTE = auto()
     ONLY_READ = auto()  # in a step that the spec allows
     ELSEWHERE = auto()  # A step had work done without probes.
     NEARBY = auto()  # A heartbeat ran, or a function beside the session.
-    IN_PLACE = auto()  # A crash has left the spec's state as it was, so it includes a restart.
+    IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
     DROPPED = auto()  # with the exception's class, function, file and line
@@ -77,12 +79,16 @@ class _Step:
     caught: list[tuple[Handler, bool, tuple[str, ...]]] = field(default_factory=list)
 
 
+@dataclass
 class SessionNotes:
     """The part of the record that ends with a session."""
 
-    def __init__(self, record: StepRecord) -> None:
-        self.objects = HostedObjects(record.table)
-        self.crashes: list[Label] = []
+    objects: HostedObjects
+    has_crashed: bool = False
+
+    def forked(self) -> SessionNotes:
+        """The notes for a copy of the session, which has other objects."""
+        return SessionNotes(HostedObjects(self.objects.table), self.has_crashed)
 
 
 class StepRecord(LineRecorder):
@@ -120,8 +126,8 @@ class StepRecord(LineRecorder):
         for site in of_code:
             file = site.function.code.co_filename
             self.functions.setdefault(site.function, site)
-            self._sites[file, site.lines[-1]] = site
-            if file not in self.code.mixed_files:
+            self._sites.update(((file, line), site) for line in site.span)
+            if self.code.is_separate(file):
                 self.table.note("separate")
         for site in (*of_code, *self.watch(adapters, ADAPTER_LINES)):
             self._probed_names.add((site.function.code.co_filename, site.function.code.co_qualname))
@@ -143,7 +149,7 @@ class StepRecord(LineRecorder):
         """Turn to a session whose steps are taken one at a time, or begin a new one."""
         self._finish()
         self._watch_newcomers()
-        self.session = session or SessionNotes(self)
+        self.session = session or SessionNotes(HostedObjects(self.table))
         return self.session
 
     def begin(self, label: Label, *, forbidden: bool) -> None:
@@ -236,11 +242,11 @@ class StepRecord(LineRecorder):
             self.table.note(Fact.ALONE, label.action)
         elif step.work < Work.WRITER:
             self.table.note(Fact.ONLY_READ, label.action)
-        if label.kind is Kind.CRASH and not step.work and label not in self.session.crashes:
-            if before == after and not self.session.crashes:
+        if label.kind is Kind.CRASH and not self.session.has_crashed:
+            self.session.has_crashed = True
+            if not step.work and all(_at_most_counts(before.get(x), after[x]) for x in after):
                 self.table.note(Fact.IN_PLACE, label.action)
-            self.session.crashes.append(label)
-        if self._taken[label.action, False].bit_count() <= 3:
+        if (taken := self._taken[label.action, False]) < _COMPARED or not taken % _COMPARED:
             self._note_changes(label.action, before, after)
         for handler, is_bug, exception in step.caught:
             is_answered = result is not None and result is not IGNORE
@@ -255,8 +261,9 @@ class StepRecord(LineRecorder):
         for name, new in after.items():
             if (old := before.get(name)) != new:
                 self.table.note(Fact.CHANGED, name, action)
-                are_maps = isinstance(old, Mapping) and isinstance(new, Mapping)
-                if not are_maps or len(old) != len(new):  # type: ignore[arg-type]
+                if not (
+                    isinstance(old, Mapping) and isinstance(new, Mapping) and len(old) == len(new)
+                ):
                     self.table.note(Fact.NEW_KEYS, name)
 
     def observing(self, change: int) -> None:
@@ -289,13 +296,17 @@ class StepRecord(LineRecorder):
         elif site.handler is not None:
             self._note_caught(site.handler, sys.exception())
         else:
-            is_helper = function.work is Work.WRITER and self.code.is_beside_session(function.code)
+            is_helper = site.is_entry and self.code.is_beside_session(function.code)
             file.usual[number] = False
-            file.alert[number] = is_helper = is_helper and site.is_entry
+            file.alert[number] = is_helper
             if is_helper and step is not None:
-                # A class in the adapter's file may be a part of the code.
-                step.is_elsewhere |= function.is_method
-                self.table.note(Fact.NEARBY, step.label.action)
+                self._note_helper(step, function)
+
+    def _note_helper(self, step: _Step, function: ProbedFunction) -> None:
+        """Note a call in the adapter's file, where a class may well be a part of the code."""
+        if function.code.co_name not in CONSTRUCTORS or step.label.kind in REBOOTS:
+            step.is_elsewhere |= function.is_method
+            self.table.note(Fact.NEARBY, step.label.action)
 
     def _site_of(self, frame: FrameType | None) -> Site | None:
         return frame and self._sites.get((frame.f_code.co_filename, frame.f_lineno))
@@ -323,6 +334,7 @@ class StepRecord(LineRecorder):
             self.table.note(Fact.NEARBY, label.action)
             return
         if stack[-1].function.code.co_name in CONSTRUCTORS:
+            self.table.note(Fact.BUILT, label.action)
             self._credit(step, Work.WRITER if label.kind in REBOOTS else Work.GETTER)
             return
         self.table.note(Fact.WORKED, label.action)
@@ -355,13 +367,13 @@ class StepRecord(LineRecorder):
         if code.co_name == "__init__" and is_generated(code.co_filename):
             if step.label.kind in REBOOTS and self.code.defines(type(frame.f_locals.get("self"))):
                 step.is_elsewhere = True
+                self.table.note(Fact.BUILT, step.label.action)
                 self._credit(step, Work.GETTER)
         elif is_own(code.co_filename) or has_flaws(module_of(frame)):
             outermost = code.co_qualname.partition(".<locals>")[0]
             is_probed = (code.co_filename, outermost) in self._probed_names
-            if (not is_probed or code.co_name == "<lambda>") and not self.code.is_known_not_to_own(
-                code
-            ):
+            has_no_probes = not is_probed or code.co_name == "<lambda>"
+            if has_no_probes and not self.code.is_known_not_to_own(code):
                 step.is_elsewhere = True
                 self._met.add(module_of(frame))
 
@@ -384,6 +396,13 @@ class StepRecord(LineRecorder):
         self._finish()
         self.session = None
         super().close()
+
+
+def _at_most_counts(old: object, new: object) -> bool:
+    """True if a crash leaves a variable as it was, or changes only numbers, such as its budget."""
+    if isinstance(old, Mapping) and isinstance(new, Mapping):
+        return len(old) == len(new) and all(_at_most_counts(old.get(x), new[x]) for x in new)
+    return old == new or type(old) is type(new) is int
 
 
 def _is_heartbeat(stack: list[Site]) -> bool:

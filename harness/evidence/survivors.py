@@ -20,7 +20,7 @@ class HostedObjects:
     """
 
     def __init__(self, table: SharedTable) -> None:
-        self._table = table
+        self.table = table
         self.entered: list[str] = []
         self._lives: dict[str, int] = {}
         self._known: dict[tuple[str, int], tuple[Callable[[], object], int]] = {}
@@ -37,7 +37,7 @@ class HostedObjects:
         for part in parts:
             kind = type(part.__self__ if type(part) is MethodType else part)
             if kind is not type(target) and kind.__module__ != "builtins":
-                self._table.note(_HANDED_OVER, host, kind.__name__)
+                self.table.note(_HANDED_OVER, host, kind.__name__)
 
     def called(self, target: object, *, has_memory: bool) -> None:
         """Note that the adapter lets an object take a step."""
@@ -47,7 +47,7 @@ class HostedObjects:
             parts = gc.get_referents(target)
             self.made(target, [*parts, *gc.get_referents(*(x for x in parts if type(x) is dict))])
         elif has_memory and life < self._lives.get(host, 0):
-            self._table.note(_OUTLIVED, host, type(target).__name__)
+            self.table.note(_OUTLIVED, host, type(target).__name__)
 
 
 def survivors(table: SharedTable) -> list[str]:

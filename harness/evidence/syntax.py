@@ -108,7 +108,8 @@ def is_periodic(loop: ast.stmt) -> bool:
     simple = [one for one in loop.body if isinstance(one, ast.Expr | ast.Assign | ast.AugAssign)]
     calls = set(map(called_name, nodes_in(simple)))
     inputs = "get", "pop", "read", "recv", "receive", "wait", "accept"
-    return "sleep" in calls and not any(name.startswith(inputs) for name in calls)
+    sleeps = "sleep" in calls or "wait" in map(called_name, ast.walk(loop.test))
+    return sleeps and not any(name.startswith(inputs) for name in calls)
 
 
 def is_broad(caught: Iterable[ast.expr]) -> bool:

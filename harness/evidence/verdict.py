@@ -6,6 +6,7 @@ import ast
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 
 from quorate.language.base.diagnostics import read_source
 from quorate.language.base.kinds import Kind
@@ -15,7 +16,6 @@ from quorate.support.suggestions import suggestion
 
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
-from .modules import imported_by
 from .record import ADAPTER_LINES, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
@@ -41,8 +41,6 @@ class RecordReader:
 
     def _action(self, name: str) -> ActionEvidence:
         table = self._table
-        kind = self._kinds[name]
-        only_stops = kind is Kind.CRASH and not table.has(Fact.IN_PLACE, name)
         return ActionEvidence(
             action=name,
             ran=CodeRan.YES if table.has(Fact.RAN, name) else self._record.without_lines(name),
@@ -53,8 +51,19 @@ class RecordReader:
             adapter_refusals=table.total(Fact.ADAPTER_REFUSALS, name),
             is_declared=name in self._record.declared,
             because=self._record.declared.get(name, ""),
-            needs_code=not (kind in _OF_NETWORK or only_stops),
+            needs_code=self._needs_code(name),
         )
+
+    def _needs_code(self, name: str) -> bool:
+        """False for a step of the network, and for that half of a reboot which starts nothing."""
+        kind = self._kinds[name]
+        crashes = [action for action, other in self._kinds.items() if other is Kind.CRASH]
+        if kind is Kind.CRASH:
+            restarts = sum(other is Kind.RESTART for other in self._kinds.values())
+            return self._table.has(Fact.IN_PLACE, name) and restarts < len(crashes)
+        if kind is Kind.RESTART:
+            return not (crashes and all(self._table.has(Fact.BUILT, one) for one in crashes))
+        return kind not in _OF_NETWORK
 
     def _unseen(self, actions: tuple[ActionEvidence, ...]) -> str:
         if self._record.is_apart:
@@ -92,24 +101,30 @@ class RecordReader:
     def ran_no_code(self) -> bool:
         """True if the code was seen to stand still in every step."""
         table = self._table
-        if table.notes(Fact.WORKED) or self.evidence.unseen or self._may_hide_code():
+        if table.notes(Fact.WORKED) or UNTRACEABLE & self._record.code.imports:
             return False
         taken = [action for action in self.evidence.actions if action.steps]
         others = [action for action in taken if self._kinds[action.action] not in REBOOTS]
-        if not others or any(table.has(Fact.ELSEWHERE, action.action) for action in others):
+        if not others or not all(action.is_played for action in others):
             return False
-        if any(action.ran is CodeRan.YES for action in others) or not self._record.is_separate:
+        if any(table.has(Fact.NEARBY, action.action) for action in others):
             return False
         tests_recovery = table.notes(Fact.RAN) and all(action.is_declared for action in others)
-        return bool(self.never_ran()) and not tests_recovery
+        return self._has_unused_code() and not tests_recovery
 
-    def _may_hide_code(self) -> bool:
-        code = self._record.code
-        mixed = (
-            module for module in code.modules if vars(module).get("__file__") in code.mixed_files
-        )
-        imported = (name for module in mixed for name in imported_by(module.__name__))
-        return bool(self._table.notes(Fact.NEARBY)) or not UNTRACEABLE.isdisjoint(imported)
+    def _has_unused_code(self) -> bool:
+        """False if the files may only be helpers of a session that is itself the code."""
+        functions = self._record.functions
+        names = {function.code.co_qualname for function in functions}
+        missed = {place.text for place in self.never_ran()}
+        imported = {name for module in self._record.code.adapter_modules for name in vars(module)}
+        for function in (one for one in functions if one.code.co_qualname in missed):
+            owner = function.code.co_qualname.partition(".")[0]
+            if function.has_memory or f"{owner}.__init__" in names:
+                return True
+            if not function.is_method and imported & {owner, Path(function.code.co_filename).stem}:
+                return True
+        return False
 
     def omissions(self) -> list[Omission]:
         """The doubts that the record raises, and the declarations that have no effect."""
@@ -142,10 +157,12 @@ class RecordReader:
         changes = self._table.notes(Fact.CHANGED)
         variables = {name for name, action in changes if action not in self._record.declared}
         fixed_keys = {name for name, _ in changes if not self._table.has(Fact.NEW_KEYS, name)}
+        methods = {function.code.co_name for function in self._record.functions}
         echoed = set()
         for file in self._table.sets(ADAPTER_LINES):
             with suppress(OSError, SyntaxError):  # It has been edited since.
-                search = EchoSearch(ast.parse(read_source(file)), self._ran[file], fixed_keys)
+                tree = ast.parse(read_source(file))
+                search = EchoSearch(tree, self._ran[file], fixed_keys, methods)
                 echoed |= search.echoed(variables)
         for name in sorted(echoed):
             doubt = OmissionKind.HIDDEN_STATE.of(name, "the adapter takes its value from `after`")

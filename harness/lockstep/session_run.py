@@ -580,6 +580,7 @@ class SessionRun:
             compared=self.compared,
             texts=self._texts,
         )
+        copied._notes = self._notes and self._notes.forked()
         copied.trail = self.trail
         copied.background.enter()
         copied._hold(self._call("fork", session.fork))

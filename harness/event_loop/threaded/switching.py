@@ -24,7 +24,7 @@ from typing import Any
 
 from quorate.support.coverage_py.tracing import beside_coverage, is_of_coverage
 
-from ...evidence.probes import written_instructions
+from ...evidence.probes import as_written
 from ...servers.protocols import is_database_library
 from ...user_errors import is_foreign, is_own
 from ..scheduler import here
@@ -322,7 +322,8 @@ def _lines(code: CodeType, _file: str, *, every: bool) -> frozenset[int | None]:
 @cache
 def _goes_on(code: CodeType, offset: int) -> bool:
     """True if a line does more after the instruction at an offset than keep or drop its result."""
-    steps = [(x, x.positions and x.positions.lineno) for x in written_instructions(code)]
+    code, offset = as_written(code, offset)
+    steps = [(x, x.positions and x.positions.lineno) for x in dis.get_instructions(code)]
     at = sum(instruction.offset <= offset for instruction, _ in steps)
     rest = takewhile(lambda step: step[1] == steps[at - 1][1], steps[at:])
     return not all(instruction.opname.startswith(_PRIVATE) for instruction, _ in rest)

@@ -1,0 +1,293 @@
+"""Wrong adapters get a doubt that names their fault, and their right twins get none."""
+
+from __future__ import annotations
+
+import importlib
+import pickle
+import sys
+import textwrap
+
+import pytest
+
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.harness.evidence.summary import CodeRan
+from quorate.language.cpython_fallback import under_cpython
+from quorate.tests.imports import forgetting
+
+SPEC = """
+from quorate.language import Spec, crash, request, require
+
+class Voucher(Spec):
+    paid: int = 0
+
+    @request
+    def redeem(self) -> None:
+        require(self.paid < 2)
+        self.paid += 1
+
+    @crash
+    def reboot(self) -> None:
+        pass
+"""
+CODE = """
+import asyncio, dataclasses
+
+class Late(Exception): ...
+
+class Disk:
+    def __init__(self):
+        self.paid = 0
+
+    def add(self, amount):
+        self.paid += amount
+
+class Till:
+    def __init__(self, disk):
+        self.disk = disk
+
+    def is_used(self):
+        return self.disk.paid == 2
+
+    def redeem(self, error=None):
+        if self.is_used():
+            return "used"
+        self.disk.add(1)
+        self.is_warm = True
+        if error:
+            raise error
+
+    async def later(self, error):
+        self.redeem(error)
+
+    async def beat(self):
+        while True:
+            await asyncio.sleep(0.1)
+            self.is_warm = self.is_used()
+
+    async def poll(self, inbox):
+        while True:
+            await asyncio.sleep(0.1)
+            while inbox:
+                self.disk.paid += inbox.pop()
+
+@dataclasses.dataclass
+class Made(Till):
+    disk: Disk
+"""
+ADAPTER = """
+import asyncio, contextlib, socket, types
+from quorate.harness import Control, Host, StepRefused
+{top}
+
+class Session:
+    async def begin(self, initial):
+        self.paid = 0
+        self.inbox = []
+        with Host("till"):
+            self.disk = Disk()
+            self.till = Till(self.disk)
+        {begin}
+
+    async def apply(self, label, before, after):
+        if label.action == "reboot":
+            Host("till").crash()
+            with Host("till"):
+                {reboot}
+            return
+        with Host("till"):
+{redeem}
+
+    def project(self):
+        return dict(paid={shown})
+
+    def close(self): ...
+
+class Adapter:
+    control = Control.{control}
+    {declared}
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+RIGHT = {
+    "top": "from shop_code import *",
+    "begin": "",
+    "reboot": "self.till = Till(self.disk)",
+    "shown": "self.disk.paid",
+    "control": "IN_PROCESS",
+    "declared": "",
+}
+CALL = "self.till.redeem()"
+PLAY = "self.disk.paid += 1"
+both_controls = pytest.mark.parametrize("control", ["IN_PROCESS", "SCHEDULED"])
+
+
+@pytest.fixture
+def tested(tmp_path, monkeypatch):
+    library = tmp_path / "site-packages"
+    library.mkdir()
+    (library / "shop_library.py").write_text("def pay(disk): disk.paid += 1")
+    (tmp_path / "shop_late.py").write_text("def pay(disk): disk.paid += 1\ndef idle(): return 1")
+    (tmp_path / "shop_code.py").write_text(CODE)
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.syspath_prepend(library)
+
+    def run(redeem=CALL, spec=SPEC, options=(), **parts):
+        text = ADAPTER.format(**RIGHT | parts, redeem=textwrap.indent(redeem, " " * 12))
+        (tmp_path / "shop_adapter.py").write_text(text)
+        (tmp_path / "shop_spec.py").write_text(spec)
+        importlib.invalidate_caches()
+        instance = under_cpython(importlib.import_module("shop_spec").Voucher, {}, (), None)
+        adapter = importlib.import_module("shop_adapter").Adapter()
+        result = conform(instance, adapter, **{"stages": ["transitions"], **dict(options)})
+        assert not result.divergences
+        assert sys.getprofile() is None
+        return result
+
+    with forgetting(tmp_path):
+        yield run
+
+
+def doubted(result):
+    return [one.subject for one in result.left_out if one.since == "0.4"]
+
+
+def redeem_of(result):
+    return next(one for one in result.evidence.actions if one.action == "redeem")
+
+
+@both_controls
+def test_a_pass_names_the_lines_that_never_ran(tested, control):
+    result = tested(control=control)
+    (file,) = pickle.loads(pickle.dumps(result.evidence)).files
+    missed = [CODE.splitlines()[line - 1].strip() for line in file.missed]
+    assert missed[:3] == ['return "used"', "raise error", "self.redeem(error)"]
+    assert (result.agreement, doubted(result)) == (ConformanceVerdict.CONFORMS, [])
+    assert sum(action.steps for action in result.evidence.actions) == result.steps
+
+
+@both_controls
+def test_code_that_only_project_runs_is_not_tested(tested, control):
+    result = tested(PLAY, control=control, shown="self.disk.add(0) or self.disk.paid")
+    assert (result.agreement, doubted(result)) == (ConformanceVerdict.INCONCLUSIVE, ["redeem"])
+
+
+@pytest.mark.parametrize(
+    ("task", "redeem", "doubts"),
+    [("beat()", PLAY, ["redeem"]), ("poll(self.inbox)", "self.inbox.append(1)", [])],
+)
+def test_a_background_task_counts_if_it_does_the_work(tested, task, redeem, doubts):
+    begin = f"self.task = asyncio.create_task(self.till.{task})"
+    result = tested(f"{redeem}; await asyncio.sleep(1)", begin=begin, control="SCHEDULED")
+    assert doubted(result) == doubts
+
+
+@both_controls
+@pytest.mark.parametrize(
+    "parts",
+    [
+        {"redeem": "import shop_library; shop_library.pay(self.disk)"},
+        {"redeem": "import shop_late; shop_late.pay(self.disk)"},
+        {"redeem": f"for end in socket.socketpair(): end.close()\n{PLAY}"},
+        {"top": CODE},
+        {"top": CODE + "import shop_late"},
+        {"top": "Disk = Till = lambda *_: types.SimpleNamespace(paid=0)", "redeem": PLAY},
+        {"reboot": "self.till = Made(self.disk)"},
+    ],
+    ids=["library", "lazy", "socket", "own file", "with helpers", "session", "dataclass"],
+)
+def test_code_without_probes_is_not_taken_for_none(tested, parts, control):
+    result = tested(**parts, control=control)
+    assert (result.agreement, doubted(result)) == (ConformanceVerdict.CONFORMS, [])
+    assert not result.evidence.played
+    assert bool(result.evidence.unseen) == (redeem_of(result).ran is CodeRan.UNSEEN)
+
+
+def test_a_module_that_is_imported_late_has_its_lines(tested):
+    file = tested("import shop_late; shop_late.pay(self.disk)").evidence.files[-1]
+    assert (file.ran, file.missed) == ((1,), (2,))
+
+
+@pytest.mark.parametrize(
+    ("refuses", "by_adapter"),
+    [
+        (f"if self.disk.paid == 2: raise StepRefused()\n{CALL}", 1),
+        (f"if self.till.is_used(): raise StepRefused()\n{CALL}", 1),
+        (f"if not self.till.is_used(): {CALL}", 1),
+        (f"if {CALL}: raise StepRefused()", 0),
+    ],
+)
+def test_the_record_tells_who_refused(tested, refuses, by_adapter):
+    action = redeem_of(tested(refuses, options={"beyond": True}))
+    assert (action.refusals, action.adapter_refusals) == (1, by_adapter)
+
+
+@pytest.mark.parametrize(
+    ("parts", "doubts"),
+    [
+        ({"reboot": "pass"}, ["reboot", "the memory of Till"]),
+        ({"reboot": "Till(self.disk)"}, ["the memory of Till"]),
+        ({"redeem": "self.disk.add(1)"}, []),
+        ({"redeem": "self.disk.add(1)", "reboot": "pass", "declared": "plays = 'reboot'"}, []),
+    ],
+)
+def test_only_a_store_may_outlive_a_crash(tested, parts, doubts):
+    assert doubted(tested(**parts)) == doubts
+
+
+@pytest.mark.parametrize(
+    ("kind", "effect", "doubts"), [("bool = False", "True", []), ("int = 0", "1", ["reboot"])]
+)
+def test_a_crash_needs_no_code_if_the_node_stays_down(tested, kind, effect, doubts):
+    spec = SPEC.replace("pass", f"self.crashed = {effect}\n    crashed: {kind}")
+    assert doubted(tested("self.disk.add(1)", spec, reboot="pass")) == doubts
+
+
+def test_a_misspelt_declaration_is_named(tested):
+    result = tested(declared="plays = ('rebot',)")
+    assert any("`rebot` in `plays`: did you mean 'reboot'?" in text for text in result.remarks)
+
+
+@pytest.mark.parametrize(
+    ("redeem", "shown", "doubts"),
+    [
+        (f"{CALL}; self.paid = after['paid']", "self.paid", ["paid"]),
+        (f"{CALL}; new = dict(after); self.disk.paid = new.get('paid')", RIGHT["shown"], ["paid"]),
+        (f"{CALL}; self.inbox.append(after['paid'])", "max([0, *self.inbox])", ["paid"]),
+        (f"{CALL}\nif after != before: self.paid += 1", "self.paid", ["paid"]),
+        (f"{CALL}; return after['paid']", RIGHT["shown"], ["the result of `apply`"]),
+        (
+            "self.paid = after['paid'] - before['paid']; self.disk.add(self.paid)",
+            RIGHT["shown"],
+            [],
+        ),
+    ],
+)
+def test_a_value_from_after_has_to_pass_through_the_code(tested, redeem, shown, doubts):
+    assert doubted(tested(redeem, shown=shown)) == doubts
+
+
+@both_controls
+@pytest.mark.parametrize(
+    ("redeem", "dropped"),
+    [
+        ("try: self.till.redeem(TypeError)\nexcept Exception: return 'paid'", ["TypeError"]),
+        ("with contextlib.suppress(Late): self.till.redeem(Late)", ["Late"]),
+        ("await asyncio.gather(self.till.later(Late), return_exceptions=True)", ["Late"]),
+        ("try: self.till.redeem(Late)\nexcept Late: return 'late'", []),
+        (f"try: self.inbox[{CALL}]\nexcept Exception: pass", []),
+    ],
+)
+def test_an_exception_of_the_code_is_not_dropped(tested, redeem, dropped, control):
+    assert doubted(tested(redeem, control=control)) == [f"{x} in Till.redeem" for x in dropped]
+
+
+def test_crashes_and_overlaps_are_counted_in_forks(tested):
+    result = tested(
+        f"await asyncio.sleep(0.1); {CALL}",
+        control="SCHEDULED",
+        declared="concurrent = True",
+        options={"stages": ["crashes", "overlaps"], "schedules": 4},
+    )
+    action = redeem_of(result)
+    assert (action.ran, action.crashes > 0, action.overlaps > 0) == (CodeRan.YES, True, True)
