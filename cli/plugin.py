@@ -36,6 +36,8 @@ T = TypeVar("T")
 _MARKER = "quorate"
 _CASE = "check_instance"
 _DOUBT = "quorate doubt"
+_BUG = "quorate warning"
+_EVIDENCE = "quorate evidence"
 _LISTED = 5  # tests with the same doubt; more get one line, so that they hide no other doubt
 _SILENCE = 10.0  # seconds between lines of progress
 
@@ -98,31 +100,56 @@ def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
 def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
     """The doubts among some omissions, as properties of a report."""
     from quorate.support.escaping import plain
-    from quorate.support.omissions import doubt_lines
+    from quorate.support.omissions import bug_phrase, doubt_lines
 
-    return [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
+    omissions = tuple(omissions)
+    found: list[tuple[str, object]] = [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
+    if bug := bug_phrase(omissions):
+        found.append((_BUG, f"the code {bug}"))
+    return found
+
+
+def _record_evidence(item: pytest.Item, result: Conformance | NodeResult) -> None:
+    from quorate.reports.evidence import evidence_lines
+    from quorate.support.escaping import plain
+
+    lines = evidence_lines(result.evidence, brief=item.config.get_verbosity() <= 0)
+    item.user_properties += [(_EVIDENCE, plain(line)) for line in lines]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """List the doubts of all tests above the summary, also under `-q` and with several workers."""
+    """List evidence and doubts above the summary, also under `-q` and with several workers."""
+    if lines := _summary_lines(terminalreporter, _EVIDENCE):
+        terminalreporter.section("code that Quorate ran")
+        terminalreporter.line("\n".join(lines))
+    if lines := _summary_lines(terminalreporter, _DOUBT):
+        terminalreporter.section("doubts of Quorate", yellow=True)
+        terminalreporter.line("\n".join(lines))
+
+
+def _outcome(report: pytest.TestReport) -> str:
+    has_bug = report.passed and any(name == _BUG for name, _ in report.user_properties)
+    return "WARNING" if has_bug else report.outcome.upper()
+
+
+def _summary_lines(terminalreporter: pytest.TerminalReporter, wanted: str) -> list[str]:
+    """A line for each value of a property, in all tests."""
     reports = (report for group in terminalreporter.stats.values() for report in group)
-    doubts = dict.fromkeys(
-        (report.outcome.upper(), report.nodeid, text)
+    found = dict.fromkeys(
+        (_outcome(report), report.nodeid, text)
         for report in reports
         if isinstance(report, pytest.TestReport) and report.when == "call"
         for name, text in report.user_properties
-        if name == _DOUBT
+        if name == wanted
     )
-    counts = Counter((outcome, text) for outcome, _, text in doubts)
+    counts = Counter((outcome, text) for outcome, _, text in found)
     lines = []
-    for outcome, test, text in doubts:
+    for outcome, test, text in found:
         count = counts[outcome, text]
         is_folded = count > _LISTED and terminalreporter.verbosity <= 0
         tests = f"{count:,} tests, which -v lists" if is_folded else test
         lines.append(f"{outcome} {tests} - {text}")
-    if lines:
-        terminalreporter.section("doubts of Quorate", yellow=True)
-        terminalreporter.line("\n".join(dict.fromkeys(lines)))
+    return list(dict.fromkeys(lines))
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -229,7 +256,7 @@ def check_code(
         runs: int | None = None,
         fail_fast: bool = False,
     ) -> Conformance | NodeResult:
-        return conformed(
+        result = conformed(
             _configured(request.config, spec, cfg),
             against=_found(request.config, against),
             instance=instance,
@@ -244,6 +271,8 @@ def check_code(
             fail_fast=fail_fast,
             progress=_progress_lines(request),
         )
+        _record_evidence(request.node, result)
+        return result
 
     return _failing_plainly(check)
 

@@ -8,8 +8,10 @@ from enum import Enum
 from functools import cached_property
 
 from quorate.checkers.code.conformance.tested_guards import TestedGuard
+from quorate.checkers.code.switches import SwitchedOff
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.review.result import ReviewResult
+from quorate.harness.evidence.summary import Evidence
 from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences, within
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
@@ -100,6 +102,10 @@ class ConformanceRow:
     has_nodes: bool = False
     replayed: str = ""
     """The instance along whose counterexample free nodes have failed; empty for a campaign."""
+    evidence: Evidence = field(default_factory=Evidence)
+    sources: Mapping[str, Mapping[int, str]] = field(default_factory=dict)
+    """The lines to show of each file of the `evidence`, by their numbers."""
+    switched_off: tuple[SwitchedOff, ...] = ()
 
     @property
     def key(self) -> str:

@@ -27,13 +27,14 @@ from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
 from .doubts import unneeded_lines
+from .evidence import lines_that_ran, missed_ranges, range_text
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
 from .pictures.layout import LINE, machine_layout
 from .problems import assurance, broken_by_code, problems, promise, quoted_claim, suspected_bug
+from .repository import short_name
 
 PAGE = Path(__file__).parent / "page"
-PACKAGE = Path(__file__).parents[1]
 STYLES = ("page.css", "stepper.css", "print.css")
 REPORT_STYLES = ("page.css", "stepper.css", "report.css", "pictures.css", "print.css")
 STEPPER = ("trace.js", "lanes.js", "state.js", "stepper.js")
@@ -134,7 +135,10 @@ def _environment() -> Environment:
         event_data=_event_data,
         promise=promise,
         quoted_claim=quoted_claim,
-        file=_file,
+        file=short_name,
+        lines_that_ran=lines_that_ran,
+        missed_ranges=missed_ranges,
+        range_text=range_text,
         between_tags=_between_tags,
         prose=_prose,
         breakable=_breakable,
@@ -188,13 +192,6 @@ def _total(contents: ReportContents) -> SimpleNamespace:
     cases = [case for protocol in protocols for case in protocol.cases]
     visited = sum(states(case) or 0 for case in cases)
     return SimpleNamespace(cases=len(cases), states=visited)
-
-
-def _file(name: str) -> str:
-    """Shorten the path of one of Quorate's own files to its place in the package."""
-    path = Path(name)
-    inside = path.is_relative_to(PACKAGE)
-    return (Path("quorate") / path.relative_to(PACKAGE)).as_posix() if inside else name
 
 
 def _between_tags(text: str) -> Markup:

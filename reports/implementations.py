@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from quorate.harness.judgement import CodeGrade
 from quorate.support.omissions import bug_phrase
 
+from .evidence import evidence_lines
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary, ReplayPair
 
@@ -53,6 +54,11 @@ class ImplementationResults:
     def files(self) -> list[str]:
         """The files that were tested."""
         return sorted({file for job in self.judged for file in job.tested.files})
+
+    def evidence_lines(self, *, brief: bool) -> list[str]:
+        """The sentences on the lines and actions that its campaign has run."""
+        tests = (job.code_evidence for job in self.judged)
+        return [line for evidence in tests for line in evidence_lines(evidence, brief=brief)]
 
     @property
     def brief_remarks(self) -> tuple[str, ...]:

@@ -7,6 +7,7 @@ from dataclasses import asdict, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
+from quorate.harness.evidence.summary import Evidence
 from quorate.support.omissions import omission_keys, sentences
 
 from .summaries import (
@@ -148,6 +149,8 @@ def conformance_json(test: ConformanceSummary) -> Json:
         "never_ran": [
             {"function": x.text, "file": x.file, "line": x.line} for x in result.never_ran
         ],
+        "evidence": evidence_json(result.evidence),
+        "switched_off": as_json(result.switched_off),
         "edges_driven": result.driven,
         "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
         "least_steps": result.least,
@@ -171,6 +174,21 @@ def conformance_json(test: ConformanceSummary) -> Json:
         ],
         "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,
         **omission_keys(test.omissions),
+    }
+
+
+def evidence_json(evidence: Evidence) -> Json:
+    """The lines and actions that a test of code has run."""
+    counts = "steps", "crashes", "overlaps", "refusals", "adapter_refusals"
+    return {
+        **_attributes(evidence, "lines", "lines_ran"),
+        "unseen": evidence.unseen or None,
+        "files": [_attributes(file, "file", "ran", "missed") for file in evidence.files],
+        "played": [action.action for action in evidence.played],
+        "actions": {
+            action.action: _attributes(action, "ran", *counts) | {"declared": action.is_declared}
+            for action in evidence.actions
+        },
     }
 
 
@@ -203,6 +221,8 @@ def nodes_json(test: NodeSummary) -> Json:
         "unreached": list(result.coverage.unreached),
         "scenarios": dict(result.scenarios),
         "steered": [asdict(trace) for trace in result.steered],
+        "evidence": evidence_json(result.evidence),
+        "switched_off": as_json(result.switched_off),
         "runs": result.runs,
         "events": result.events,
         "happened": dict(result.happened),

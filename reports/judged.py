@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises
+from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import ReplayVerdict
 from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
 from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
@@ -148,6 +149,15 @@ class JobResult:
     def result(self) -> CheckResult:
         """The engine's result of that check."""
         return self.check.result
+
+    @property
+    def code_evidence(self) -> Evidence:
+        """The lines and actions that a campaign has run; none if a failure has cut it short."""
+        test = self.evidence
+        if not isinstance(test, ConformanceSummary | NodeSummary):
+            return Evidence()
+        has_failed = test.verdict.status in (Status.VIOLATED, Status.USAGE)
+        return Evidence() if has_failed else test.result.evidence
 
     @property
     def command(self) -> str:

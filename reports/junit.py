@@ -10,6 +10,7 @@ from quorate.checkers.result import PropertyVerdict
 from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines
 
 from .doubts import unneeded_lines
+from .evidence import evidence_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary
@@ -82,6 +83,7 @@ def _case(
         lines += [f"{name} {word}: {test.result.tried}", *test.result.remarks]
     elif isinstance(test, NodeSummary):
         lines += [f"{name} {test.verdict.value}: {test.tried}", *test.remarks]
+    lines += evidence_lines(judged.code_evidence)
     if told := "\n".join(lines):
         ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case

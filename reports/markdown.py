@@ -144,7 +144,9 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
             f"| {_plain(told)} |"
         )
     remarks = [
-        f"{one.name} against {one.model}: {each}" for one in code for each in one.brief_remarks
+        f"{one.name} against {one.model}: {each}"
+        for one in code
+        for each in (*one.evidence_lines(brief=True), *one.brief_remarks)
     ]
     yield from ["", *(f"- {_plain(one)}" for one in remarks)] if remarks else ()
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from quorate.support.omissions import SourceLine
 
+PACKAGE = Path(__file__).parents[1]
 _INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platlib", "stdlib"))
 _HASHED = 100  # UTF-16 units from the start of a line
 
@@ -31,6 +32,13 @@ def from_root(place: SourceLine) -> SourceLine | None:
     if not file.is_relative_to(folder) or any(file.is_relative_to(one) for one in _INSTALLED):
         return None
     return SourceLine(file.relative_to(folder).as_posix(), place.line)
+
+
+def short_name(name: str) -> str:
+    """Shorten the path of one of Quorate's own files to its place in the package."""
+    path = Path(name)
+    inside = path.is_relative_to(PACKAGE)
+    return (Path("quorate") / path.relative_to(PACKAGE)).as_posix() if inside else name
 
 
 def shown(places: Sequence[SourceLine]) -> SourceLine | None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.checkers.code.interleaving.timeline import table_lines
+from quorate.checkers.code.switches import SwitchedOff
 from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import PYTHON, PropertyVerdict
 from quorate.checkers.specs.review.result import ReviewResult
@@ -32,10 +33,10 @@ from quorate.reports.contents import (
 from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
-from quorate.reports.listing import CoverageListing, listing
+from quorate.reports.listing import CoverageListing, code_sources, listing
 from quorate.reports.summaries import ConformanceSummary, NodeSummary, counted_nodes
 from quorate.support.errors import UsageError
-from quorate.support.omissions import OmissionKind, bug_phrase, sentences
+from quorate.support.omissions import OmissionKind, bug_phrase, merged, sentences
 from quorate.support.plurals import counted
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.itf.document import ItfDocument
@@ -107,7 +108,7 @@ def protocol_of(
         cases=cases,
         faults=tuple(_faults(model, instance, cases)),
         assumptions=(*(condition.text for condition in instance.assumptions), *texts.conditions),
-        conformed=tuple(_conformed(job) for job in judged if _has_row(job)),
+        conformed=tuple(_code_row(job) for job in judged if _has_row(job)),
         code=tuple(implementations(judged)),
         untested=tuple(job for job in judged if job.is_untested),
         out_of_reach=tuple(
@@ -295,6 +296,32 @@ def _answer(judged: JobResult, word: str) -> str:
     if bug_phrase(judged.omissions):
         return "diverged"
     return CiVerdict.INCONCLUSIVE.value if judged.stopping_doubts else word
+
+
+def _code_row(judged: JobResult) -> ConformanceRow:
+    """The row of a test of code, with its evidence."""
+    evidence = judged.code_evidence
+    return replace(
+        _conformed(judged),
+        evidence=evidence,
+        sources=code_sources(evidence),
+        switched_off=tuple(_switched_off(judged)),
+    )
+
+
+def _switched_off(judged: JobResult) -> Iterator[SwitchedOff]:
+    """The settings of a campaign, its declared actions, and the doubts that are accepted of it."""
+    test = judged.evidence
+    if not isinstance(test, ConformanceSummary | NodeSummary):
+        return
+    yield from test.result.switched_off
+    for action in test.result.evidence.actions:
+        if action.is_declared:
+            yield SwitchedOff(f"plays: {action.action}", "no code has to run in it", action.because)
+    if judged.expected == "wrong":
+        yield SwitchedOff('expected = "diverges"', "no difference from the design is a failure")
+    for doubt in merged(omission for omission in judged.omissions if omission.accepted):
+        yield SwitchedOff(f"accepted_doubts: {doubt.kind.name.lower()}", str(doubt), doubt.accepted)
 
 
 def _conformed(judged: JobResult) -> ConformanceRow:

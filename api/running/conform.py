@@ -13,6 +13,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from quorate.checkers.code.stages import CampaignStage
+from quorate.checkers.code.switches import campaign_switches
 from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.string_coverage import untried_in
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
@@ -449,6 +450,7 @@ def _campaign(
     result = with_evidence(found.conformance, record, found.instance)
     # In a worker of `ci`, only the report can carry the doubts about imports.
     left_out = [*current_observer().doubts, *chooser.omissions.values()]
+    result = replace(result, switched_off=tuple(campaign_switches(adapter, asked.stages)))
     if asked.stages:
         unselected = [stage.value for stage in CampaignStage if stage not in asked.stages]
         left_out += OmissionKind.UNSELECTED_STAGE.each(unselected)

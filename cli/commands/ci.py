@@ -26,6 +26,7 @@ from quorate.reports.annotations import in_github, without_commands, workflow_co
 from quorate.reports.changes import promise_sentences
 from quorate.reports.contents import ChangeReview
 from quorate.reports.doubts import omissions_of, unneeded_lines
+from quorate.reports.evidence import lines_that_ran
 from quorate.reports.findings import ReportedFinding
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
@@ -294,10 +295,15 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         yield line
         yield from _provisos(own)
         for job in tested:
+            for sentence in job.evidence_lines(brief=not is_verbose()):
+                yield Text(f"  {job.name}: {sentence}")
             for remark in job.remarks if is_verbose() else job.brief_remarks:
                 yield Text(f"  {job.name}: {remark}", style="dim")
     if len(shown) < len(models):
-        yield from more(f"all {len(models)} models")
+        if tests := [job.code_evidence for job in judged if job.code_evidence.lines]:
+            yield Text(f"in all, {lines_that_ran(tests)}")
+        lines = ", with the lines that never ran" if tests else ""
+        yield from more(f"all {len(models)} models{lines}")
 
 
 def _provisos(judged: Sequence[JobResult]) -> Iterator[Text]:

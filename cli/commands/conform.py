@@ -49,10 +49,11 @@ _COVER_HELP = "edges: every transition. actions: every action once. paths: every
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
-    (None, "instance control stage claims least_steps overlaps larger command"),
+    (None, "instance control stage claims least_steps overlaps larger command evidence"),
     ({}, "parameters actions excused refused compared refused_halfway crash_points"),
     ([], "flaws groups not_driven never_shown effects_not_looked_at not_checked pending"),
     ([], "about_the_spec stages instances never_ran places statements guards tested_files"),
+    ([], "switched_off"),
     (0, "states edges edges_driven wanted covered steps sessions attempts bounded divergences"),
     (0, "cancellations lost_answers crashes_within_steps"),
     (0.0, "graph_seconds seconds steps_per_second"),

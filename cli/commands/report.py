@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -22,8 +22,10 @@ from quorate.api.functions.report import (
     without_page,
 )
 from quorate.api.judging.report_data import ReportLimits
+from quorate.reports.contents import ReportContents
 
 from ..rendering.changes import review_details
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,
     CacheOption,
@@ -106,6 +108,7 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     told = problem_texts(result.evidence)
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
+    details += _evidence(contents)
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:
@@ -114,3 +117,10 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     elif told or result.doubts:
         present(result, lambda _: details, sys.stderr)
     return result if written else without_page(result)
+
+
+def _evidence(contents: ReportContents) -> Iterator[str]:
+    for protocol in contents.protocols:
+        for code in protocol.code:
+            name = f"{code.name} against {code.model}" if contents.protocols[1:] else code.name
+            yield from (f"{name}: {line}" for line in code.evidence_lines(brief=not is_verbose()))

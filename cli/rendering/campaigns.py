@@ -23,6 +23,7 @@ from quorate.api.running.campaign_verdict import (
 from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
 from quorate.checkers.code.stages import CampaignStage
+from quorate.reports.evidence import evidence_lines
 from quorate.support.omissions import OmissionKind, limits_among
 from quorate.support.plurals import counted
 from quorate.support.results import Status
@@ -50,6 +51,8 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
         yield from (f"  {line}" for line in (*explanation(report, first), *result.remarks))
     yield from _titles(report)
     yield from remarks_on(report.instance, report.opinion)
+    if first is None:
+        yield from evidence_lines(result.evidence, brief=not is_verbose())
     if is_verbose():
         yield from _everything(report)
     elif first is not None:
@@ -131,6 +134,9 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     if result.guards:
         yield heading("guards that a claim needs, or that are assumed")
         yield from (f"  {guard.name}: {guard.behaviour}" for guard in result.guards)
+    if result.switched_off:
+        yield heading("switched off")
+        yield from (f"  {switch.setting} ({switch.effect})" for switch in result.switched_off)
     for number in range(len(result.groups)):
         yield from _group(report, number)
     yield ""

@@ -9,6 +9,7 @@ from functools import partial
 from rich.text import Text
 
 from quorate.api.running.replay_verdict import ReplayedFile
+from quorate.reports.evidence import evidence_lines
 from quorate.reports.summaries import NodeFailureSummary, NodeSummary, NodeVerdict
 from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch
@@ -29,6 +30,8 @@ def node_details(test: NodeSummary, *, is_replay: bool = False) -> Iterator[Scre
         yield from _failure(failure)
     if test.tried not in test.reason:
         yield f"tried: {test.tried}"
+    if not test.failures:
+        yield from evidence_lines(test.result.evidence, brief=not is_verbose())
     if is_verbose():
         yield from test.remarks
         yield from _figures(test)

@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 
 from quorate.reports.contents import ProtocolReport
-from quorate.reports.html import PACKAGE, render
+from quorate.reports.html import render
 from quorate.reports.problems import assurance
+from quorate.reports.repository import PACKAGE
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited
 from quorate.tests.reports.pages import Page, commit, contents, lock
 

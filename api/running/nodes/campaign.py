@@ -11,6 +11,7 @@ from typing import NamedTuple
 from quorate.checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
 from quorate.checkers.code.nodes.results import NodeResult
 from quorate.checkers.code.stages import progress_line
+from quorate.checkers.code.switches import node_switches
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
@@ -102,6 +103,7 @@ def run(
             if not testers:
                 return unstarted(plan, _command(plan, asked))
             total.was_interrupted = True
+        total.switched_off = tuple(node_switches(testers[0].options))
         report = reported(
             resized,
             testers[-1] if total.failures else testers[0],

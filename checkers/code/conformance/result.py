@@ -27,6 +27,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 
 from ..stages import CampaignStage
+from ..switches import SwitchedOff
 from .tested_guards import GuardVerdict, TestedGuard
 
 if TYPE_CHECKING:
@@ -315,6 +316,8 @@ class Conformance:
     guard_steps: int = 0
     unseen: tuple[tuple[str, str], ...] = ()
     evidence: Evidence = field(default_factory=Evidence, compare=False)
+    switched_off: tuple[SwitchedOff, ...] = ()
+    """The settings with which the user has narrowed the campaign."""
 
     @property
     def tried(self) -> str:

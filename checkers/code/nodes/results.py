@@ -8,9 +8,12 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from typing import TypeVar
 
+from quorate.harness.evidence.summary import Evidence
 from quorate.harness.nodes.events import RecordedEvent
 from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.traces.partial_states import Named
+
+from ..switches import SwitchedOff
 
 _T = TypeVar("_T")
 
@@ -174,3 +177,7 @@ class NodeResult:
     seconds: float = 0.0
     unretrieved: frozenset[str] = frozenset()
     """The exceptions that lay in a node's futures at the end of a run."""
+    evidence: Evidence = field(default_factory=Evidence)
+    """The lines that a campaign has run."""
+    switched_off: tuple[SwitchedOff, ...] = ()
+    """The options with which the user has narrowed it."""
