@@ -80,6 +80,7 @@ spec = "lamp:Lamp"
 
 [[instances]]
 name = "one"
+parameters = {}
 
 [[implementations]]
 name = "bulb"

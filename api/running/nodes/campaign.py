@@ -23,6 +23,7 @@ from ...observer import notify, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
 from .clusters import ClusterPlan
 from .guides import GuideTraces, add_searched, stored_guides
+from .lines import NodeLines
 from .verdict import NodeReport, reported, unstarted
 
 _SEARCH_SECONDS = 20
@@ -67,6 +68,7 @@ def run(
     listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
     runs = asked.runs or next(filter(None, listed), RUNS)
     total = NodeResult()
+    lines = NodeLines(plan)
     testers: list[NodeTester] = []
     with asked.meter or progress_meter(quiet=quiet) as progress, running_user_code():
 
@@ -82,27 +84,29 @@ def run(
             progress.say("gathering traces")
             guides = _guides(plan, runs, deadline)
             parts = _parts(plan, guides.traces, runs)
-            for number, part in enumerate(parts):
-                share = part.runs / sum(later.runs for later in parts[number:])
-                resized = plan.resized(part.sizes)
-                with resized.testing() as tester:
-                    result = run_campaign(
-                        tester,
-                        part.guides,
-                        seed=asked.seed,
-                        runs=part.runs,
-                        deadline=deadline.within(deadline.remaining * share),
-                        stops_at_first=asked.fail_fast,
-                        on_progress=tell,
-                    )
-                total = _added(total, result) if testers else result
-                testers.append(tester)
-                if result.failures or result.was_interrupted:
-                    break
+            with lines.recording():
+                for number, part in enumerate(parts):
+                    share = part.runs / sum(later.runs for later in parts[number:])
+                    resized = plan.resized(part.sizes)
+                    with resized.testing() as tester:
+                        result = run_campaign(
+                            tester,
+                            part.guides,
+                            seed=asked.seed,
+                            runs=part.runs,
+                            deadline=deadline.within(deadline.remaining * share),
+                            stops_at_first=asked.fail_fast,
+                            on_progress=tell,
+                        )
+                    total = _added(total, result) if testers else result
+                    testers.append(tester)
+                    if result.failures or result.was_interrupted:
+                        break
         except KeyboardInterrupt:
             if not testers:
                 return unstarted(plan, _command(plan, asked))
             total.was_interrupted = True
+        total.evidence = lines.evidence
         total.switched_off = tuple(node_switches(testers[0].options))
         report = reported(
             resized,

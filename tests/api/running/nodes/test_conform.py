@@ -31,6 +31,7 @@ def test_right_nodes_pass_with_a_doubt_about_what_they_do_not_report(project):
     assert (ran.status, ran.json["verdict"], ran.json["runs"]) == (0, "passed", 4)
     assert subjects(ran.json, "doubts") == {("unreported_variable", "no_spare (needs spare)")}
     assert [trace["name"] for trace in ran.json["steered"]] == ["all_count", "expires"]
+    assert 0 < ran.json["evidence"]["lines_ran"] < ran.json["evidence"]["lines"]
     other = conform(project, "Right", "--runs", 4, "--seed", 1, "--json", "-")
     assert other.json["happened"] != ran.json["happened"]
 
@@ -44,6 +45,7 @@ def test_answers_that_never_show_an_effect_are_a_doubt(project):
 def test_assumptions_are_named(project):
     ran = conform(project, "Demanding", "--workers", 2, "--json", "-")
     assert ran.status == 0
+    assert "skip: natural" in [switch["setting"] for switch in ran.json["switched_off"]]
     assert "--workers is not used" in ran.err
     assert ("no_progress_rule", "") in subjects(ran.json, "doubts")
     assert subjects(ran.json, "limits") >= {
