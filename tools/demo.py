@@ -1,4 +1,4 @@
-"""`make demo`: checks several protocols, finds a flaw and replays it on the code.
+"""`make demo`: checks several protocols, tests the code of one, and replays a flaw on code.
 
 `python -m quorate.tools.demo [DIR]` writes the trace to DIR, out/demo if none is named.
 """
@@ -10,6 +10,7 @@ import sys
 import time
 from pathlib import Path
 
+from quorate import api
 from quorate.api.catalog.expectations import unmet_expectations
 from quorate.api.catalog.model import Model
 from quorate.api.catalog.registry import find
@@ -20,6 +21,7 @@ from quorate.api.running.engines import CheckLimits
 from quorate.api.running.results import CheckReport
 from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
 from quorate.cli.commands import replay
+from quorate.cli.rendering.campaigns import conformance_details
 from quorate.cli.rendering.checks import check_details
 from quorate.cli.terminal.screen import present
 from quorate.cli.terminal.status import outcome, quit_with, tell
@@ -34,6 +36,8 @@ HOLD = (
     "raft-membership",
 )
 """Models whose first instance is checked."""
+TESTED = "ring-leader-election"
+"""A model whose code takes every transition."""
 FLAWED = ("raft", "R04-vote-not-recorded")
 """A model and its instance with a flaw: a short counterexample that an implementation has too."""
 
@@ -45,7 +49,8 @@ def demo(folder: Path) -> Status:
     started = time.perf_counter()
     unexpected = sum(not _holds(find(name), folder) for name in HOLD)
     tell(f"\n{time.perf_counter() - started:.1f} s, {unexpected} not as expected\n")
-    return max(Status.VIOLATED if unexpected else Status.HOLDS, _flaw(*FLAWED, folder))
+    status = Status.VIOLATED if unexpected else Status.HOLDS
+    return max(status, _code(TESTED, folder), _flaw(*FLAWED, folder))
 
 
 def _holds(model: Model, folder: Path) -> bool:
@@ -60,6 +65,15 @@ def _holds(model: Model, folder: Path) -> bool:
     for surprise in unexpected:
         tell(f"      NOT AS EXPECTED: {surprise}")
     return not unexpected
+
+
+def _code(name: str, folder: Path) -> Status:
+    """Take a model's code through every transition, and show which of its lines ran."""
+    tell(f"The code of {name}, in every step of its spec:\n")
+    result = api.conform(name, stages=["transitions"], trace_dir=folder)
+    present(result, conformance_details)
+    tell("")
+    return result.status
 
 
 def _flaw(name: str, instance: str, folder: Path) -> Status:
@@ -92,6 +106,7 @@ def _where(report: CheckReport, path: Path, implementation: str) -> None:
     model = report.model
     tell("\nBy hand")
     tell(f"  {program} list                 # all models; `list {model.name}` shows one")
+    tell(f"  {program} conform {TESTED}")
     tell(f"  {program} check {model.name}")
     tell(f"  {program}{report.command.removeprefix('quorate')} --trace-dir {path.parent}")
     tell(f"  {program} replay {path} --against {implementation}")

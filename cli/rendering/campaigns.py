@@ -134,7 +134,7 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     if result.guards:
         yield heading("guards that a claim needs, or that are assumed")
         yield from (f"  {guard.name}: {guard.behaviour}" for guard in result.guards)
-    if result.switched_off:
+    if result.switched_off and not result.groups:
         yield heading("switched off")
         yield from (f"  {switch.setting} ({switch.effect})" for switch in result.switched_off)
     for number in range(len(result.groups)):

@@ -28,6 +28,7 @@ def test_a_flaw_is_found_and_replayed(
     shown = capsys.readouterr().out
     (trace,) = tmp_path.glob("*.itf.json")
     assert "two-phase-commit           rms-3                  288 states" in shown
+    assert "lines of the code ran" in shown
     assert "0 not as expected" in shown
     assert "violated: ElectionSafety after 6 steps, as the manifest expects" in shown
     assert "reproduced on raft at step 6" in shown

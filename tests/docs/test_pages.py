@@ -138,7 +138,7 @@ PAGES = {  # each with the pages whose files it continues
     "../README.md": (),
     "start.md": (),
     "tutorial.md": (),
-    **dict.fromkeys(["library.md", *when_deep("report.md")], LEASE),
+    **dict.fromkeys(["library.md", "evidence.md", *when_deep("report.md")], LEASE),
     "own-raft.md": (),
     "own-spec.md": (),
     "databases.md": (),

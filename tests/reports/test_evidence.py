@@ -76,6 +76,8 @@ class Adapter:
 MANIFEST = """\
 [model]
 name = "lamp"
+title = "A lamp"
+source = "our own"
 spec = "lamp:Lamp"
 
 [[instances]]

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from types import FunctionType
 
 from quorate.harness.evidence.lines import LineRecorder, functions_of
 from quorate.harness.evidence.ownership import ImplementationCode
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.programs import Program
+from quorate.support.errors import UsageError
 
 from ..instances import CORRECT
 from .clusters import ClusterPlan
@@ -24,17 +26,22 @@ class NodeLines:
     @contextmanager
     def recording(self) -> Iterator[None]:
         """Record the modules that are imported by now, and keep the `evidence` of the block."""
-        plan = self._plan
-        module = plan.named.adapter_module(plan.against.removesuffix(CORRECT))
-        code = ImplementationCode(module, next(iter(plan.model.classes), None))
         unseen = self._obstacle()
         with closing(LineRecorder()) as recorder:
-            if not unseen:
-                own, glue = code.divided(functions_of(code.modules))
-                if not recorder.watch([*own, *glue]):
-                    unseen = "the nodes have no source in the project"
+            if not unseen and not recorder.watch(self._functions()):
+                unseen = "no source of the nodes was found in the project"
             yield
             self.evidence = Evidence(recorder.files(), unseen=unseen)
+
+    def _functions(self) -> list[FunctionType]:
+        plan = self._plan
+        try:
+            module = plan.named.adapter_module(plan.against.removesuffix(CORRECT))
+        except UsageError:  # Its name is only a label.
+            return []
+        code = ImplementationCode(module, next(iter(plan.model.classes), None))
+        own, glue = code.divided(functions_of(code.modules))
+        return [*own, *glue]
 
     def _obstacle(self) -> str:
         system = self._plan.system
