@@ -110,7 +110,7 @@ def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
 
 
 def _record_evidence(item: pytest.Item, result: Conformance | NodeResult) -> None:
-    from quorate.reports.evidence import evidence_lines
+    from quorate.reports.evidence.words import evidence_lines
     from quorate.support.escaping import plain
 
     lines = evidence_lines(result.evidence, brief=item.config.get_verbosity() <= 0)

@@ -27,7 +27,7 @@ from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
 from .doubts import unneeded_lines
-from .evidence import lines_that_ran, missed_ranges, range_text
+from .evidence.words import evidence_lines
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
 from .pictures.layout import LINE, machine_layout
@@ -136,9 +136,7 @@ def _environment() -> Environment:
         promise=promise,
         quoted_claim=quoted_claim,
         file=short_name,
-        lines_that_ran=lines_that_ran,
-        missed_ranges=missed_ranges,
-        range_text=range_text,
+        evidence_lines=evidence_lines,
         between_tags=_between_tags,
         prose=_prose,
         breakable=_breakable,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from quorate.harness.judgement import CodeGrade
 from quorate.support.omissions import bug_phrase
 
-from .evidence import evidence_lines
+from .evidence.words import evidence_lines
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary, ReplayPair
 

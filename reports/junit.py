@@ -10,7 +10,7 @@ from quorate.checkers.result import PropertyVerdict
 from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines
 
 from .doubts import unneeded_lines
-from .evidence import evidence_lines
+from .evidence.words import evidence_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, NodeSummary

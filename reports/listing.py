@@ -1,4 +1,4 @@
-"""The source of a spec or of code, annotated with line coverage."""
+"""The source of a spec, annotated with line coverage."""
 
 from __future__ import annotations
 
@@ -8,10 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.checkers.specs.line_coverage import LineCoverage
-from quorate.harness.evidence.summary import Evidence
 from quorate.language.base.diagnostics import read_source
 from quorate.support.files import lines_of
-from quorate.support.passwords import error_without_passwords
 
 # Line marks: executed; never executed; a branch that is not counted separately; used only by
 # properties; part of a disabled option or flaw.
@@ -20,9 +18,6 @@ NEVER = "never"
 EITHER = "either"
 JUDGED = "judged"
 OFF = "off"
-
-_WHOLE = 300  # executable lines of an implementation that is shown in full
-_CONTEXT = 3  # lines on each side of one that never ran
 
 
 @dataclass(frozen=True)
@@ -84,22 +79,6 @@ def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> Cover
             mark = OFF if number in off else ""
         found.append(CoveredLine(line, mark, times if mark == RAN else 0))
     return CoverageListing(shown, instance, tuple(found), lines.states, lines.steps, lines.complete)
-
-
-def code_sources(evidence: Evidence) -> dict[str, dict[int, str]]:
-    """The numbered lines of each readable file; of large code, those near a line that never ran."""
-    sources = {}
-    for file in evidence.files:
-        try:
-            text = error_without_passwords(read_source(file.file))
-        except (OSError, SyntaxError, ValueError):
-            continue
-        lines = dict(enumerate(lines_of(text), start=1))
-        if evidence.lines > _WHOLE:
-            near = {line + step for line in file.missed for step in range(-_CONTEXT, _CONTEXT + 1)}
-            lines = {number: line for number, line in lines.items() if number in near}
-        sources[file.file] = lines
-    return sources
 
 
 def _statements(tree: ast.AST) -> Iterator[range]:

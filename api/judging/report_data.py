@@ -31,9 +31,10 @@ from quorate.reports.contents import (
     UnreachedFlaw,
 )
 from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
+from quorate.reports.evidence.sources import code_sources
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
-from quorate.reports.listing import CoverageListing, code_sources, listing
+from quorate.reports.listing import CoverageListing, listing
 from quorate.reports.summaries import ConformanceSummary, NodeSummary, counted_nodes
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind, bug_phrase, merged, sentences

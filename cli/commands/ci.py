@@ -26,7 +26,7 @@ from quorate.reports.annotations import in_github, without_commands, workflow_co
 from quorate.reports.changes import promise_sentences
 from quorate.reports.contents import ChangeReview
 from quorate.reports.doubts import omissions_of, unneeded_lines
-from quorate.reports.evidence import lines_that_ran
+from quorate.reports.evidence.words import lines_that_ran
 from quorate.reports.findings import ReportedFinding
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult

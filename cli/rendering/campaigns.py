@@ -23,7 +23,7 @@ from quorate.api.running.campaign_verdict import (
 from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
 from quorate.checkers.code.stages import CampaignStage
-from quorate.reports.evidence import evidence_lines
+from quorate.reports.evidence.words import evidence_lines
 from quorate.support.omissions import OmissionKind, limits_among
 from quorate.support.plurals import counted
 from quorate.support.results import Status

@@ -9,7 +9,7 @@ from functools import partial
 from rich.text import Text
 
 from quorate.api.running.replay_verdict import ReplayedFile
-from quorate.reports.evidence import evidence_lines
+from quorate.reports.evidence.words import evidence_lines
 from quorate.reports.summaries import NodeFailureSummary, NodeSummary, NodeVerdict
 from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from quorate.harness.evidence.summary import Evidence, FileLines
-from quorate.reports.evidence import evidence_lines
-from quorate.reports.listing import code_sources
+from quorate.reports.evidence.sources import code_sources
+from quorate.reports.evidence.words import evidence_lines
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
 
@@ -127,6 +127,7 @@ def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeyp
     page = Path("quorate-report.html").read_text()
     assert '<li class=x>            self.note = "&lt;script&gt;"' in page
     assert "<li>        if self.is_on is None:" in page
+    assert LINES in page
     assert page.count("<b>the adapter</b>") == 1
     off = page.partition("What was switched off")[2].partition("</table>")[0]
     for part in ("crashes, overlaps, guards", "0: larger", "power_loss", "trusted: press"):

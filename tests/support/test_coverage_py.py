@@ -91,6 +91,7 @@ def test_pytest_counts_campaigns_and_preempted_threads(run, core):
     assert files["till.py"]["missing_lines"] == [7]
     assert files["till.py"]["missing_branches"] == [[6, 7]]
     assert files["server.py"]["missing_lines"] == MISSED_IN_SERVER
+    assert files["server.py"]["missing_branches"] == [[9, 10], [17, -15]]
 
 
 @pytest.mark.parametrize(

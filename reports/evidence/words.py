@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from quorate.support.plurals import counted
 
-from .repository import short_name
+from ..repository import short_name
 
 if TYPE_CHECKING:
     from quorate.harness.evidence.summary import Evidence, FileLines
@@ -36,22 +36,22 @@ def lines_that_ran(tests: Sequence[Evidence]) -> str:
     return f"{len(ran):,} of {counted(len(executable), 'line')} of the code ran"
 
 
-def missed_ranges(file: FileLines) -> list[list[int]]:
+def _missed_ranges(file: FileLines) -> list[list[int]]:
     """The lines that never ran, in groups that no other executable line interrupts."""
     ran = set(file.ran)
     groups = groupby(sorted(file.executable), key=lambda line: line in ran)
     return [list(lines) for has_run, lines in groups if not has_run]
 
 
-def range_text(lines: Sequence[int]) -> str:
+def _range_text(lines: Sequence[int]) -> str:
     """A group of lines, such as "7" or "7-9"."""
     return f"{lines[0]}-{lines[-1]}" if len(lines) > 1 else str(lines[0])
 
 
 def _missed(files: Sequence[FileLines], most: int) -> str:
-    ranges = [(file.file, lines) for file in files for lines in missed_ranges(file)]
+    ranges = [(file.file, lines) for file in files for lines in _missed_ranges(file)]
     parts = [
-        f"{short_name(name)}:{', '.join(range_text(lines) for _, lines in group)}"
+        f"{short_name(name)}:{', '.join(_range_text(lines) for _, lines in group)}"
         for name, group in groupby(ranges[:most], key=lambda pair: pair[0])
     ]
     if others := sum(len(lines) for _, lines in ranges[most:]):
