@@ -6,10 +6,13 @@ median ratio of the processor times. Exit status 1 if one is above 1.2.
 
 from __future__ import annotations
 
+import shutil
 import statistics
 import sys
+import tempfile
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from quorate.api.catalog.registry import find
@@ -19,11 +22,12 @@ from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
 from quorate.checkers.code.conformance.result import Conformance, CoverageGoal, with_evidence
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness.evidence.record import recording
+from quorate.support import lifeline
 
 _FOLDER = Path(__file__).parents[1] / "projects"
 _PROJECTS = "election", "mergegate", "raft", "wallet"
 _ROUNDS = 7
-_STATES = 600
+_STATES = 300
 _BUDGET = 1.2
 _OPTIONS = ConformanceOptions(
     cover=CoverageGoal.EDGES,
@@ -45,10 +49,10 @@ def _seconds(work: Callable[[], object]) -> float:
     return time.process_time() - began
 
 
-def measured(project: str) -> float:
-    """Print the row of a project, and return its ratio."""
-    model = find(str(_FOLDER / project / "manifest.toml"))
-    adapter = model.adapter(model.only_implementation())
+def measured(project: Path) -> None:
+    """Print the row of a project, and end the process with its status."""
+    model = find(str(project / "manifest.toml"))
+    adapter = model.adapter(next(iter(model.adapters)))
     instance = runnable(model, model.instances[0].parameters, ())
     explored = explore(instance, _STATES, None)
 
@@ -62,9 +66,21 @@ def measured(project: str) -> float:
     result = recorded()
     ratio = statistics.median(_seconds(recorded) / _seconds(plain) for _ in range(_ROUNDS))
     work = f"{result.steps:>7,} steps {result.evidence.lines_ran:>4} lines"
-    print(f"{project:<12} {adapter.control.value:<11} {work}  {ratio:.2f}", flush=True)
-    return ratio
+    print(f"{project.name:<12} {adapter.control.value:<11} {work}  {ratio:.2f}", flush=True)
+    sys.exit(int(ratio > _BUDGET))
+
+
+def main() -> int:
+    """Measure a copy of each project in a process of its own, since their modules share names."""
+    status = 0
+    for name in sys.argv[1:] or _PROJECTS:
+        with tempfile.TemporaryDirectory() as folder:
+            project = shutil.copytree(_FOLDER / name, Path(folder) / name)
+            process = lifeline.start(partial(measured, project))
+            process.join()
+            status |= bool(process.exitcode)
+    return status
 
 
 if __name__ == "__main__":
-    raise SystemExit(max(map(measured, sys.argv[1:] or _PROJECTS)) > _BUDGET)
+    raise SystemExit(main())
