@@ -445,7 +445,7 @@ def _campaign(
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         family = replace(family, threshold=partial(_threshold, module))
     spec = next(iter(model.classes), None)
-    with recording(adapter, spec, module) as record, running_user_code():
+    with recording(adapter, spec, module, is_campaign=True) as record, running_user_code():
         found = run_campaign([small.explored for small in chosen], adapter, options, family)
     result = with_evidence(found.conformance, record, found.instance)
     # In a worker of `ci`, only the report can carry the doubts about imports.

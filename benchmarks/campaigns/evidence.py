@@ -60,7 +60,7 @@ def measured(project: Path) -> None:
         return run_campaign([explored], adapter, _OPTIONS).conformance
 
     def recorded() -> Conformance:
-        with recording(adapter, next(iter(model.classes), None)) as record:
+        with recording(adapter, next(iter(model.classes), None), is_campaign=True) as record:
             return with_evidence(plain(), record, instance)
 
     result = recorded()

@@ -12,6 +12,7 @@ from quorate.language.base.diagnostics import read_source
 from quorate.language.cpython.reachable_code import nested
 from quorate.support.files import from_here
 
+from .modules import OURS
 from .ownership import reachable_functions
 from .probes import Site, Switch, linked, probed_source
 from .summary import FileLines
@@ -119,6 +120,8 @@ def functions_of(modules: list[ModuleType]) -> list[FunctionType]:
     """The functions of some modules, also those that only a registry or an object holds."""
     scopes = {id(vars(module)): vars(module) for module in modules}
     # The collector does not list objects that were frozen before a fork.
-    found = [*reachable_functions(modules), *gc.get_referrers(*scopes.values())] if modules else []
+    found: list[object] = [*reachable_functions(modules)]
+    if not all(module.__name__.startswith(OURS) for module in modules):
+        found += gc.get_referrers(*scopes.values())
     functions = dict.fromkeys(one for one in found if type(one) is FunctionType)
     return [function for function in functions if id(function.__globals__) in scopes]

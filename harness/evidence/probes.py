@@ -187,7 +187,8 @@ def _of_switch(attribute: str) -> ast.expr:
 
 
 def _first_line(statement: ast.stmt) -> int:
-    return min(node.lineno for node in (statement, *getattr(statement, "decorator_list", ())))
+    decorators: list[ast.expr] = getattr(statement, "decorator_list", [])
+    return decorators[0].lineno if decorators else statement.lineno
 
 
 def _compiled(tree: ast.Module, file: str) -> list[CodeType]:

@@ -39,7 +39,9 @@ __tracebackhide__ = True  # for pytest
 ADAPTER_LINES = "lines of the adapter"
 REBOOTS = Kind.CRASH, Kind.RESTART
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
-_COMPARED = 37  # The first steps show what an action changes, and then one in so many.
+_WATCHED = 100  # steps of an action, before any of them is routine
+_SAMPLED = 37  # The first steps show what an action changes, and then one in so many.
+_UNWATCHED = StepEvidence()
 _BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
 
 _record: StepRecord | None = None
@@ -68,10 +70,12 @@ class Fact(StrEnum):
     DROPPED = auto()  # with the exception's class, function, file and line
 
 
-@dataclass
+@dataclass(slots=True)
 class _Step:
     label: Label
     is_alone: bool
+    is_watched: bool = True
+    is_sample: bool = False
     wants_search: bool = False
     work: Work = Work.NONE
     is_elsewhere: bool = False
@@ -97,6 +101,7 @@ class StepRecord(LineRecorder):
     def __init__(self, adapter: AnyAdapter, spec: type | None, module: ModuleType) -> None:
         super().__init__()
         self.adapter = adapter
+        self.is_campaign = False
         self.declared = played_actions(adapter)
         self.code = ImplementationCode(module, spec)
         self.functions: dict[ProbedFunction, Site] = {}
@@ -148,6 +153,7 @@ class StepRecord(LineRecorder):
     def enter_session(self, session: SessionNotes | None = None) -> SessionNotes:
         """Turn to a session whose steps are taken one at a time, or begin a new one."""
         self._finish()
+        self._observers = 0
         self._watch_newcomers()
         self.session = session or SessionNotes(HostedObjects(self.table))
         return self.session
@@ -155,11 +161,22 @@ class StepRecord(LineRecorder):
     def begin(self, label: Label, *, forbidden: bool) -> None:
         """Begin a step that is taken alone."""
         self.table.count(Fact.REFUSALS if forbidden else Fact.STEPS, label.action)
-        taken = self._taken[label.action, forbidden]
-        self._taken[label.action, forbidden] += 1
-        wants_search = taken < _SEARCHED or taken.bit_count() == 1
-        self._step = _Step(label, is_alone=True, wants_search=wants_search)
+        key = label.action, forbidden
+        taken = self._taken[key]
+        self._taken[key] = taken + 1
+        self._step = step = _Step(label, is_alone=True)
+        if taken > _WATCHED and taken % _SAMPLED and not forbidden and self._is_routine(label):
+            step.is_watched = False
+            return
+        step.wants_search = taken < _SEARCHED or taken.bit_count() == 1
+        step.is_sample = taken < _SAMPLED or not taken % _SAMPLED
         self._arm()
+
+    def _is_routine(self, label: Label) -> bool:
+        """True if a campaign would learn nothing from knowing that this step too runs the code."""
+        if not self.is_campaign or self.session is None or self.session.objects.lives:
+            return False
+        return self.table.has(Fact.WROTE, label.action)
 
     def _begin_unattended(self, label: Label, *, is_overlapping: bool) -> None:
         """Begin a step of a scheduled case, which lasts until the next one begins.
@@ -207,9 +224,10 @@ class StepRecord(LineRecorder):
     def end(self, *, forbidden: bool, is_refused: bool) -> StepEvidence:
         """End a step that was taken alone."""
         step = self._step
+        if step is None or not step.is_watched:
+            self._step = None
+            return StepEvidence(is_refused=True) if is_refused else _UNWATCHED
         self._finish()
-        if step is None:
-            return StepEvidence(is_refused=is_refused)
         action = step.label.action
         ran = CodeRan.YES if step.work else self.without_lines(action)
         decider = self._decider(step)
@@ -238,15 +256,14 @@ class StepRecord(LineRecorder):
         if step is None or self.session is None:
             return
         label = step.label
-        if not step.work:
-            self.table.note(Fact.ALONE, label.action)
-        elif step.work < Work.WRITER:
-            self.table.note(Fact.ONLY_READ, label.action)
+        if step.is_watched and step.work < Work.WRITER:
+            self.table.note(Fact.ONLY_READ if step.work else Fact.ALONE, label.action)
         if label.kind is Kind.CRASH and not self.session.has_crashed:
             self.session.has_crashed = True
-            if not step.work and all(_at_most_counts(before.get(x), after[x]) for x in after):
+            is_played = step.is_watched and not step.work
+            if is_played and all(_at_most_counts(before.get(x), after[x]) for x in after):
                 self.table.note(Fact.IN_PLACE, label.action)
-        if (taken := self._taken[label.action, False]) < _COMPARED or not taken % _COMPARED:
+        if step.is_sample:
             self._note_changes(label.action, before, after)
         for handler, is_bug, exception in step.caught:
             is_answered = result is not None and result is not IGNORE
@@ -274,7 +291,8 @@ class StepRecord(LineRecorder):
 
     def _arm(self) -> None:
         step = self._step
-        is_alert = step is not None and step.work < Work.WRITER and not self._observers
+        is_open = step is not None and step.is_watched and step.work < Work.WRITER
+        is_alert = is_open and not self._observers
         if is_alert != self._is_alert:
             self._is_alert = is_alert
             for file in self.probed:
@@ -440,9 +458,16 @@ def count_trial(fact: Fact, steps: Iterable[Label]) -> None:
 
 @contextmanager
 def recording(
-    adapter: AnyAdapter, spec: type | None = None, module: ModuleType | None = None
+    adapter: AnyAdapter,
+    spec: type | None = None,
+    module: ModuleType | None = None,
+    *,
+    is_campaign: bool = False,
 ) -> Iterator[StepRecord]:
-    """Record the steps within a block, also those of forks. `module` is that of the adapter."""
+    """Record the steps within a block, also those of forks. `module` is that of the adapter.
+
+    In a campaign, routine steps that the spec allows have no evidence of their own.
+    """
     global _record
     outer = _record
     if outer is not None and outer.adapter is adapter:
@@ -452,6 +477,7 @@ def recording(
     if module is None or not is_code(module.__name__):
         module = inspect.getmodule(home) or ModuleType("adapter")
     with closing(StepRecord(adapter, spec, module)) as record:
+        record.is_campaign = is_campaign
         record.watch_modules(record.code.modules)
         _record = record
         try:

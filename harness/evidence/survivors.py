@@ -22,18 +22,18 @@ class HostedObjects:
     def __init__(self, table: SharedTable) -> None:
         self.table = table
         self.entered: list[str] = []
-        self._lives: dict[str, int] = {}
+        self.lives: dict[str, int] = {}
         self._known: dict[tuple[str, int], tuple[Callable[[], object], int]] = {}
 
     def crash(self, host: str) -> None:
         """Begin a new life of a host."""
-        self._lives[host] = self._lives.get(host, 0) + 1
+        self.lives[host] = self.lives.get(host, 0) + 1
 
     def made(self, target: object, parts: Iterable[object]) -> None:
         """Note an object of the present life, with the objects that it is made of."""
         host = self.entered[-1]
         reference = weakref.ref(target) if type(target).__weakrefoffset__ else lambda: target
-        self._known[host, id(target)] = reference, self._lives.get(host, 0)
+        self._known[host, id(target)] = reference, self.lives.get(host, 0)
         for part in parts:
             kind = type(part.__self__ if type(part) is MethodType else part)
             if kind is not type(target) and kind.__module__ != "builtins":
@@ -46,7 +46,7 @@ class HostedObjects:
         if reference is None or reference() is not target:
             parts = gc.get_referents(target)
             self.made(target, [*parts, *gc.get_referents(*(x for x in parts if type(x) is dict))])
-        elif has_memory and life < self._lives.get(host, 0):
+        elif has_memory and life < self.lives.get(host, 0):
             self.table.note(_OUTLIVED, host, type(target).__name__)
 
 

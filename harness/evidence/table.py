@@ -13,7 +13,15 @@ _SLOTS = 4096
 _KEY = 2048  # bytes
 _PAGE = 4096  # bytes of data for each key
 _COLUMNS = _PAGE // 8
-_process_id = os.getpid
+_column = 0
+
+
+def _choose_column() -> None:
+    global _column
+    _column = os.getpid() % _COLUMNS
+
+
+os.register_at_fork(after_in_child=_choose_column)
 
 
 class SharedTable:
@@ -32,9 +40,10 @@ class SharedTable:
         return self._taken.find(b"\0") < 0
 
     def _slot(self, key: Key) -> int:
-        if key not in self._slots:
-            self._slots[key] = self._claim("\n".join(key).encode(errors="replace"))
-        return self._slots[key]
+        slot = self._slots.get(key)
+        if slot is None:
+            slot = self._slots[key] = self._claim("\n".join(key).encode(errors="replace"))
+        return slot
 
     def _claim(self, text: bytes) -> int:
         padded = text[:_KEY].ljust(_KEY, b"\0")
@@ -63,7 +72,7 @@ class SharedTable:
 
     def count(self, *key: str) -> None:
         """Add one to a counter. Each process has a column, so that none undoes another's work."""
-        self._counters[self._slot(key) * _COLUMNS + _process_id() % _COLUMNS] += 1
+        self._counters[self._slot(key) * _COLUMNS + _column] += 1
 
     def total(self, *key: str) -> int:
         """The value of a counter."""

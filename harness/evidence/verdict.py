@@ -161,7 +161,9 @@ class RecordReader:
         echoed = set()
         for file in self._table.sets(ADAPTER_LINES):
             with suppress(OSError, SyntaxError):  # It has been edited since.
-                tree = ast.parse(read_source(file))
+                if "def apply" not in (source := read_source(file)):
+                    continue
+                tree = ast.parse(source)
                 search = EchoSearch(tree, self._ran[file], fixed_keys, methods)
                 echoed |= search.echoed(variables)
         for name in sorted(echoed):

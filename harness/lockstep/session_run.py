@@ -368,8 +368,8 @@ class SessionRun:
 
     def take(self, label: Label, before: Named, after: Named, *, forbidden: bool = False) -> None:
         """Take a step without comparing the resulting state, and note its `evidence`."""
-        self.evidence = StepEvidence()
         if label.action == ALL_ENDED and before == after:  # No code stands for it.
+            self.evidence = StepEvidence()
             return
         record = self._enter_record()
         if record is None:

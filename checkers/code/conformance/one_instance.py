@@ -52,7 +52,8 @@ def run_from(instance: Instance, adapter: Adapter, options: ConformanceOptions) 
         )
     elif CampaignStage.LARGER in options.stages:
         doubts.append(_NO_FAMILY)
-    with recording(adapter, instance.arguments and instance.arguments.spec) as record:
+    spec = instance.arguments.spec if instance.arguments else None
+    with recording(adapter, spec, is_campaign=True) as record:
         result = run(instance, adapter, options, family)
     result = with_evidence(result, record, instance)
     return replace(result, left_out=(*doubts, *result.left_out, *untried_in(instance)))

@@ -282,6 +282,13 @@ def test_an_exception_of_the_code_is_not_dropped(tested, redeem, dropped, contro
     assert doubted(tested(redeem, control=control)) == [f"{x} in Till.redeem" for x in dropped]
 
 
+def test_an_exception_is_seen_after_steps_have_become_routine(tested):
+    redeem = "with contextlib.suppress(Late): self.till.redeem(self.paid == 150 and Late)"
+    redeem += "\nself.paid += 1; self.disk.paid = 0"
+    spec = SPEC.replace("< 2", "< 160").replace("pass", "require(self.paid == 160)")
+    assert doubted(tested(redeem, spec, shown="self.paid")) == ["Late in Till.redeem"]
+
+
 def test_crashes_and_overlaps_are_counted_in_forks(tested):
     result = tested(
         f"await asyncio.sleep(0.1); {CALL}",
