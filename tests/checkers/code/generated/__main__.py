@@ -36,7 +36,7 @@ def _options() -> argparse.Namespace:
     parser.add_argument("-v", "--verbose", action="store_true", help="show what Quorate has said")
     parser.add_argument("--also", type=int, nargs="+", default=[], help="further seeds")
     parser.add_argument("--old-rules", action="store_true", help="name no version in `strict`")
-    parser.add_argument("--fast", action="store_true", help="intercept once, not in each command")
+    parser.add_argument("--fast", action="store_true", help="intercept once, and begin with less")
     return parser.parse_args()
 
 
@@ -66,7 +66,7 @@ def main() -> int:
             with project_in(Path(folder, str(len(findings))), subject) as project:
                 for case in cases:
                     gc.freeze()  # A collection in a fork would copy every page.
-                    findings.append(project.judge(case))
+                    findings.append(project.judge(case, fast=options.fast))
                     _show(findings[-1], verbose=options.verbose)
     if not findings:
         sys.exit("no case is left to run")

@@ -50,18 +50,20 @@ def logging_lines(text: str) -> set[int]:
 @dataclass(frozen=True)
 class Log:
     lines: frozenset[int]
-    violations: tuple[str, ...]
-    """Each claim that was false after a step, with the state."""
+    violations: dict[str, dict]
+    """Each claim that was false after a step, with such a state."""
 
 
 def read_log(design: Design) -> Log:
     entries = set(LOG.read_text(encoding="utf-8").splitlines())
     lines = set(filter(str.isdigit, entries))
-    violations = [found for entry in sorted(entries - lines) for found in _broken(design, entry)]
-    return Log(frozenset(map(int, lines)), tuple(violations))
+    violations = {}
+    for entry in sorted(entries - lines):
+        violations |= _broken(design, entry)
+    return Log(frozenset(map(int, lines)), violations)
 
 
-def _broken(design: Design, entry: str) -> list[str]:
+def _broken(design: Design, entry: str) -> dict[str, dict]:
     count, *texts = entry.replace("frozenset", "").split(";")
     sets = [set(re.findall(r"\w+", text)) for text in texts]
     values = {COUNT: int(count), **dict(zip(design.sets, sets, strict=True))}
@@ -69,8 +71,8 @@ def _broken(design: Design, entry: str) -> list[str]:
     items = set().union(*sets)
     if len(items) < len(design.items):
         items.add("an item that is in no set")
-    return [
-        f"{claim.name} is false in {values}"
+    return {
+        claim.name: values
         for claim in design.claims
         if not all(predicate_of(claim.condition)(state, item) for item in items)
-    ]
+    }

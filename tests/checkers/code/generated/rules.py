@@ -7,7 +7,8 @@
 4. A campaign during which the code has logged a state that breaks a claim never passes in silence.
 5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
 6. Faultless code with a right adapter has none of the doubts that only newer rules have.
-7. A pass reports a line as run if the code has logged it, and otherwise as not run.
+7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
+   is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ import math
 import os
 import re
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import chdir, contextmanager
 from dataclasses import dataclass
 from enum import Enum
@@ -29,10 +30,11 @@ from quorate.harness import plain
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.tests.imports import forgetting
 
-from .cases import NEWEST_RULES, AdapterMistake, Case
+from .adapters import code_file
+from .cases import NEWEST_RULES, SCHEDULED, AdapterMistake, AdapterStyle, Case
 from .designs import Mistake, Mutation, mutated
 from .drawing import Subject
-from .logs import LOG, read_log
+from .logs import LOG, logging_lines, read_log
 from .projects import IMPLEMENTATION, model_name, write_code, write_spec
 from .search import Move, Run
 from .specs import FLAW
@@ -47,6 +49,7 @@ _OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
 # code gets if it has slipped through.
 _DEFAULT_COUNTS = ""
 _SMALL_COUNTS = "runs=0,crashes=12,schedules=8"
+_FEW_GUARD_STEPS = ",guard_steps=300"
 
 
 class Ending(Enum):
@@ -149,14 +152,15 @@ class Project:
             _TRACE_DIR.mkdir()
             shutil.copy(self.unrepaired.path, _TRACE_DIR)
 
-    def judge(self, case: Case) -> Finding:
-        outcome = self._campaign(case, _SMALL_COUNTS)
-        breaches = list(_log_breaches(case, outcome))
-        may_yet_fail = outcome.ending is Ending.DOUBTED and case.is_split
-        is_visible = case.truth.is_harmful and not case.has_wrong_adapter
-        if is_visible and (may_yet_fail or outcome.is_silent):
-            outcome = self._campaign(case, _DEFAULT_COUNTS)
+    def judge(self, case: Case, *, fast: bool = False) -> Finding:
+        """With `fast`, the first campaign also asks for only a few forbidden steps."""
+        amounts = [_SMALL_COUNTS + _FEW_GUARD_STEPS] if fast else []
+        breaches = []
+        for counts in *amounts, _SMALL_COUNTS, _DEFAULT_COUNTS:
+            outcome = self._campaign(case, counts)
             breaches = breaches or list(_log_breaches(case, outcome))
+            if _is_settled(case, outcome, counts):
+                break
         replayed = []
         if case.command == "ci" and self.subject.lists_flaw:
             replayed.append(self.flawed)
@@ -209,11 +213,60 @@ def project_in(folder: Path, subject: Subject) -> Iterator[Project]:
         yield Project(subject)
 
 
+def _is_settled(case: Case, outcome: Outcome, counts: str) -> bool:
+    """False if the case needs a campaign with more work."""
+    had_few_steps = counts.endswith(_FEW_GUARD_STEPS)
+    if case.has_wrong_adapter:
+        return not (outcome.is_silent and had_few_steps)
+    if not case.truth.is_harmful:
+        return True
+    if outcome.ending is Ending.DOUBTED:  # The doubt may be due to the small amounts.
+        is_unsure = any(doubt.kind is OmissionKind.UNTESTED_GUARD for doubt in outcome.doubts)
+        return not (case.is_split or (had_few_steps and is_unsure))
+    return not outcome.is_silent
+
+
 def _log_breaches(case: Case, outcome: Outcome) -> Iterator[Breach]:
     log = read_log(case.subject.design)
-    if log.violations and outcome.is_silent and _BREAKS_A_CLAIM not in outcome.said:
+    is_named = _BREAKS_A_CLAIM in outcome.said or log.violations.keys() & _words(outcome.doubts)
+    if log.violations and outcome.is_silent and not is_named:
         what = f"code that broke a claim in the campaign {outcome.ending.value}"
-        yield Breach(4, case.command, what, f"{log.violations[0]}\n{outcome.said}")
+        yield Breach(4, case.command, what, f"{log.violations}\n{outcome.said}")
+    if outcome.holds:
+        for what, lines in _misreported(case, outcome.result, log.lines).items():
+            if lines:
+                yield Breach(7, case.command, what, f"{sorted(lines)}\n{outcome.said}")
+
+
+def _misreported(case: Case, result: api.Result, logged: frozenset[int]) -> dict[str, set[int]]:
+    name = code_file(case)
+    known = logging_lines(Path(name).read_text(encoding="utf-8"))
+    records = list(_evidence_in(result.document()))
+    files = [file for record in records for file in record["files"] if file["file"] == name]
+    ran = {line for file in files for line in file["ran"]}
+    missed = {line for file in files for line in file["missed"]}
+    found = {"lines that never ran are said to have run": (ran & known) - logged}
+    # The code also logs during the replays of `ci`, whose lines do not count.
+    if case.command == "conform" or not (case.subject.lists_flaw or case.keeps_trace):
+        found["lines that ran are said not to have run"] = missed & logged
+    is_here = (
+        case.attachment in ("IN_PROCESS", SCHEDULED) and case.adapter is not AdapterStyle.SOCKET
+    )
+    if is_here or not any(record["unseen"] for record in records):
+        found["lines are left out"] = known - ran - missed
+    return found
+
+
+def _evidence_in(document: object) -> Iterator[dict]:
+    """The records of the lines that ran, wherever the JSON of a command has them."""
+    match document:
+        case {"files": _, "unseen": _}:
+            yield document
+        case dict():
+            yield from _evidence_in(list(document.values()))
+        case list():
+            for part in document:
+                yield from _evidence_in(part)
 
 
 def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
@@ -284,5 +337,5 @@ def _names_a_culprit(case: Case, result: api.Result) -> bool:
     return bool(_words(doubts) & case.culprits)
 
 
-def _words(doubts: list[Omission]) -> set[str]:
+def _words(doubts: Iterable[Omission]) -> set[str]:
     return {word for doubt in doubts for word in re.findall(r"\w+", str(doubt))}
