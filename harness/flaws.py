@@ -41,6 +41,7 @@ from .designs import (
     with_claim,
     with_process_run_on,
 )
+from .evidence.summary import StepEvidence
 from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
@@ -154,6 +155,7 @@ class FlawTester:
                 return _not_shown(replace(judged, allowed=False), judged.blind or hidden)
             detail = "it returns the correct design's result where the flawed design has another"
             judged = replace(_with(judged, FlawEvidence.CORRECT, detail), allowed=False, blind="")
+        judged = replace(judged, step_evidence={**judged.step_evidence, **whole.step_evidence})
         places = [_place(step, steps.labels[step - 1]) for step in whole.unrelated[:1]]
         notes = [f"apart from this mistake, the code differs from the spec {at}" for at in places]
         doubts = list(dict.fromkeys(whole.doubts))
@@ -540,7 +542,11 @@ class _DesignPair:
         goal = f" to {about.property}" if about.property_kind == "always_possible" else ""
         reason = f"all steps agree, but the implementation goes on{goal}: {steps}"
         result = replace(result, outcome=Outcome.NOT_REPRODUCED, reason=reason)
-        return _with(result, FlawEvidence.CORRECT, reason)
+        finding = FlawFinding(FlawEvidence.CORRECT, reason, way_out=longer.labels[found.step - 1])
+        way_out = {
+            len(twice_around(self.trace)): followed.step_evidence.get(found.step, StepEvidence())
+        }
+        return replace(result, finding=finding, step_evidence={**result.step_evidence, **way_out})
 
     def _stays_stuck(self, way_out: Trace, followed: ReplayResult, found: Comparison) -> bool:
         """True if the code has left the way out by doing what the flawed design does."""

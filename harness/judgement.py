@@ -84,6 +84,8 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     `accepted` means that the correct design is known to violate the property: a limit of the
     protocol, not a bug.
     """
+    if result.unfounded:
+        return _open("the code is not cleared", result.unfounded)
     if about.property and result.finding is not None:
         return _of_finding(about, result, result.finding)
     if result.outcome in _UNTOLD:

@@ -6,7 +6,7 @@ spec's. The ways a replay can end are kept apart (`Outcome`); each names the ste
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
@@ -37,6 +37,7 @@ from . import outside
 from .adapter import AnyAdapter, Control
 from .assumptions import Assumptions
 from .designs import compare
+from .evidence.summary import Evidence, StepEvidence
 from .false_guards import GuardTrials
 from .flaw_findings import FlawFinding
 from .lockstep.collisions import COLLISION, collides
@@ -120,6 +121,16 @@ class ReplayResult:
     repair: str = ""
     has_drawn: bool = field(default=False, repr=False, compare=False)
     """True if a scheduled session has used random values."""
+    step_evidence: Mapping[int, StepEvidence] = field(
+        default_factory=dict, repr=False, compare=False
+    )
+    """The record of each step that the code was given, by its number."""
+    code_evidence: Evidence | None = field(default=None, repr=False, compare=False)
+    """The lines and actions that ran, if the code was about to be cleared."""
+    unfounded: str = ""
+    """The reason why a replay that has ended well says nothing about the code."""
+    ran_no_code: bool = False
+    """True if no step of such a replay has run any of the code."""
 
     @property
     def as_expected(self) -> bool:
@@ -451,6 +462,7 @@ class _CodeReplay:
     instance: Instance | None = None
     strict: bool = False
     seed: int = 0
+    _evidence: dict[int, StepEvidence] = field(default_factory=dict, init=False)
 
     def meets_leftover(self, flaws: tuple[str, ...]) -> bool:
         def agrees(seed: int) -> bool:
@@ -473,7 +485,7 @@ class _CodeReplay:
                         result = changed(result, stopped_in=deepcopy(dict(run.project())))
             finally:
                 problem = run.close()
-        result = changed(result, has_drawn=run.has_drawn)
+        result = changed(result, has_drawn=run.has_drawn, step_evidence=self._evidence)
         if not problem:
             return result
         if result.outcome in _FOLLOWED:
@@ -508,6 +520,9 @@ class _CodeReplay:
                         self._tear(run, trace.states[index - 1], trace.labels[index - 1])
             except ReplayStopped as stopped:
                 return self._stopped(index, stopped)
+            finally:
+                if index:
+                    self._evidence[index] = run.evidence
             seen.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
         if trace.meta.forbidden is not None:
             return self._forbidden(run, trace.meta.forbidden)
@@ -587,6 +602,7 @@ class _CodeReplay:
         except ReplayStopped as stopped:
             ended = self._stopped(last, stopped)
             return changed(ended, label=label, step=last + 1, steps=last)
+        self._evidence[last + 1] = run.evidence
         if run.compared.halfway:
             reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)

@@ -29,6 +29,7 @@ from quorate.traces.trace import Outcome, Trace
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
 from .designs import is_cut, state_like
+from .evidence.summary import StepEvidence
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
 from .lockstep.derived import ShownStep
 from .lockstep.line_tracing import Mismatch, mismatches
@@ -59,6 +60,7 @@ class WholeTraceResult:
     told_by_result: list[int] = field(default_factory=list)
     unrelated: list[int] = field(default_factory=list)
     doubts: list[Omission] = field(default_factory=list)
+    step_evidence: dict[int, StepEvidence] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -190,6 +192,7 @@ class _Walk:
                 elif stopped.outcome is not Outcome.STATE_MISMATCH:
                     raise
             break
+        self._found.step_evidence[self._step] = self._session.evidence
         shown = self._shown()
         label, target = min([option, *options], key=lambda other: self._distance(other[1], shown))
         self._judge_state(target, shown)
@@ -209,10 +212,11 @@ class _Walk:
             return
         here = self._named(self._state)
         try:
-            self._session.take(label, here, here)
+            self._session.take(label, here, here, forbidden=True)
         except ReplayStopped as stopped:
             if stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED:
                 raise _End from None  # The spec has no state for the code to be in.
+        self._found.step_evidence[self._step] = self._session.evidence
         shown = self._shown()
         if only_discards(label, here, shown, self._claimed, Assumptions.of(self._test.adapter)):
             raise _End  # The spec has no state without that message.

@@ -425,6 +425,8 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
             return case.failed(result.reason)
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [reading.text for reading in readings if reading.mark is CodeGrade.OPEN]
+    if correct.unfounded:  # It has a doubt instead, which stops only the newest rules.
+        undecided = [text for text in undecided if text != readings[0].text]
     only_differs = correct.finding is not None and correct.finding.only_differs
     reason = ""
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
@@ -435,7 +437,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     elif any(reading.mark is CodeGrade.BAD for reading in readings):  # expected or not
         verdict = FlawVerdict.MISTAKEN
     else:
-        verdict = FlawVerdict.CORRECT
+        verdict = FlawVerdict.DOUBTED if correct.unfounded else FlawVerdict.CORRECT
     pair = ReplayPair(
         command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         seconds=time.perf_counter() - began,
@@ -503,6 +505,8 @@ def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
     except UsageError:
         unusable = OmissionKind.UNUSABLE_TRACE.of(str(path))
         return replace(skipped, doubts_without_evidence=(unusable,))
+    if result.unfounded:
+        return replace(_replayed_once(case, loaded, result, began), verdict=FlawVerdict.DOUBTED)
     reading = of_correct(loaded.trace.meta, result)
     is_wrong = reading.mark is CodeGrade.BAD and result.finding is not None
     if reading.mark is CodeGrade.GOOD or (is_wrong and case.strict):

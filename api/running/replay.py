@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import chain
@@ -12,6 +13,8 @@ from pathlib import Path
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control
+from quorate.harness.clearing import ClearingAudit, is_clearing
+from quorate.harness.evidence.record import recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
@@ -178,20 +181,39 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
 
 
 def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
-    adapter = None
-    flaws = loaded.trace.meta.flaws
-    if against is not None:
-        adapter, flaws = implementation(loaded.model, against, flaws)
+    about = loaded.trace.meta
+    if against is None:
+        return _replayed(loaded, None, about.flaws, None)
+    model = loaded.model
+    adapter, flaws = implementation(model, against, about.flaws)
+    if about.overlap is not None or about.keys is not None:
+        repeat = _with_keys if about.overlap is None else _overlapped
+        with running_user_code(), outside.recording() as contacts:
+            result = repeat(loaded, adapter, flaws)
+        return omitting(result, contacts.doubts())
+    with running_user_code():
+        correct = correct_design(loaded, against)
+    if flaws:  # Code whose flaws are switched on is not to be cleared.
+        return _replayed(loaded, adapter, flaws, correct)
+    module = None
+    with suppress(UsageError):
+        module = model.adapter_module(against.removesuffix(CORRECT))
+    with recording(adapter, next(iter(model.classes), None), module) as record:
+        result = _replayed(loaded, adapter, flaws, correct)
+    if not is_clearing(loaded.trace, result):
+        return result
+    with running_user_code():
+        design = correct or loaded.design(frozenset())
+        return with_capacity(design, ClearingAudit(loaded.trace, result, record, design).audited)
+
+
+def _replayed(
+    loaded: LoadedTrace, adapter: Adapter | None, flaws: tuple[str, ...], correct: Instance | None
+) -> ReplayResult:
     with running_user_code():
         about = loaded.trace.meta
-        if adapter is not None and (about.overlap is not None or about.keys is not None):
-            repeat = _with_keys if about.overlap is None else _overlapped
-            with outside.recording() as record:
-                result = repeat(loaded, adapter, flaws)
-            return omitting(result, record.doubts())
         instance = loaded.instance
         trace = loaded.trace
-        correct = None if against is None else correct_design(loaded, against)
         if correct is not None:  # The configuration is the flaw, and the code never gets it.
             mistake = _failing_instance(loaded) or ""
             about = replace(about, flaws=(mistake,), parameters=stored(correct.parameters))

@@ -10,16 +10,20 @@ from pathlib import Path
 from typing import Any
 
 from quorate.checkers.result import INTERRUPTED
+from quorate.harness.clearing import RULES
+from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import CodeGrade, ReplayVerdict
 from quorate.harness.replay import IMPLEMENTATION, PARTED, ReplayResult
-from quorate.reports.json_objects import Json, nodes_json, replay_json
+from quorate.reports.json_objects import Json, evidence_json, nodes_json, replay_json
 from quorate.reports.summaries import NodeSummary, ReplaySummary
 from quorate.support.omissions import Omission, within
+from quorate.support.omissions.strictness import has_rules
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status, gravest
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome
 
+from ..catalog.projects import strictness
 from ..spec_errors import SpecErrorEntry
 from .code_claims import ClaimsInCode, claims_after
 from .instances import CORRECT
@@ -102,6 +106,8 @@ class ReplayedFile:
     """The runs and their failures, if the code has free nodes."""
     must_pass: bool = False
     """True for a saved failure of free nodes, which is judged as with `--fixed`."""
+    code_evidence: Evidence | None = field(default=None, repr=False)
+    """The lines and actions that ran, if code behind an adapter has not shown the mistake."""
 
     @classmethod
     def of(cls, replay: FinishedReplay) -> ReplayedFile:
@@ -114,6 +120,7 @@ class ReplayedFile:
             summary=summarise(replay.loaded, replay.result, replay.against),
             reading=replay.reading,
             claims=replay.claims,
+            code_evidence=replay.result.code_evidence,
         )
 
 
@@ -126,9 +133,17 @@ def judged_replay(loaded: LoadedTrace, against: str | None, *, fixed: bool) -> F
     status = status_of(result)
     if fixed or (result.repair and loaded.trace.meta.engine == "conform"):
         status = _status_if_fixed(result, reading)
+        if result.unfounded and _is_only_doubt(loaded, result):
+            status = Status.HOLDS
     elif result.repair and status is not Status.USAGE:  # It cannot end as it was recorded.
         status = Status.VIOLATED
     return FinishedReplay(loaded, result, against, reading, status)
+
+
+def _is_only_doubt(loaded: LoadedTrace, result: ReplayResult) -> bool:
+    """True if a project's rules let an unfounded replay pass. Some step must have run code."""
+    rules = strictness(loaded.model) if loaded.strict is None else loaded.strict
+    return not (has_rules(rules, RULES) or result.ran_no_code)
 
 
 def corrected(against: str) -> str:
@@ -177,7 +192,11 @@ def replay_result(
 def _tally(done: list[ReplayedFile], total: int, *, fixed: bool) -> str:
     counts = Counter(outcome.status for outcome in done)
     good = "passed" if fixed or any(outcome.must_pass for outcome in done) else "ended as recorded"
-    told = [f"{counts[Status.HOLDS]:,} of {counted(total, 'trace')} {good}"]
+    readings = (outcome.reading for outcome in done if outcome.status is Status.HOLDS)
+    doubted = sum(reading.mark is CodeGrade.OPEN for reading in readings if fixed and reading)
+    told = [f"{counts[Status.HOLDS] - doubted:,} of {counted(total, 'trace')} {good}"]
+    if doubted:
+        told.append(f"{doubted:,} did not clear the code")
     told += [f"{counts[status]:,} {word}" for status, word in _COUNTED.items() if counts[status]]
     if left := total - len(done):
         told.append(f"{left:,} not replayed")
@@ -196,6 +215,7 @@ def _trace_json(outcome: ReplayedFile) -> Json:
     of_nodes = {"nodes": nodes_json(outcome.nodes)} if outcome.nodes else {}
     return replay_json(outcome.summary) | {
         **of_nodes,
+        "code_evidence": evidence_json(outcome.code_evidence) if outcome.code_evidence else None,
         "code": reading.mark.value if reading else None,
         "reading": reading.text if reading else None,
         "claims": outcome.claims.document() if outcome.claims else None,

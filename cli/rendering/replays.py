@@ -16,6 +16,7 @@ from quorate.harness.flaw_findings import FlawEvidence
 from quorate.harness.judgement import CodeGrade, has_mistake
 from quorate.harness.repairs import is_repaired
 from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
+from quorate.reports.evidence.words import evidence_lines, lines_that_ran
 from quorate.support.omissions import limits_among, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status
@@ -43,6 +44,9 @@ def replay_details(outcomes: list[ReplayedFile]) -> Iterator[ScreenSection]:
     for outcome in sorted(outcomes, key=lambda outcome: outcome.status is Status.HOLDS):
         yield from outcome.details
     if len(outcomes) > 1:
+        records = [outcome.code_evidence for outcome in outcomes if outcome.code_evidence]
+        if any(evidence.lines for evidence in records):
+            yield lines_that_ran(records)
         yield from more("each in full")
 
 
@@ -96,6 +100,8 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
     if is_verbose():
         yield from (f"not checked: {limit}" for limit in limits_among(result.omissions))
     yield from _about_trace(replayed)
+    if result.code_evidence and replayed.status is Status.HOLDS:
+        yield from evidence_lines(result.code_evidence, brief=not is_verbose())
     yield from _advice(replayed)
 
 
@@ -129,7 +135,7 @@ def _differences(replayed: FinishedReplay) -> Iterator[str]:
     is_neither = finding is not None and finding.evidence is FlawEvidence.NEITHER
     if is_neither and result.differences:
         yield "compared with the flawed design:"
-    is_of_flaw = is_neither or _lacks_mistake(replayed) or has_mistake(result)
+    is_of_flaw = is_neither or _lacks_mistake(replayed) or has_mistake(result) or result.unfounded
     spec = "the flawed design" if is_of_flaw else "the spec"
     is_told = reading is None or result.reason in (reading.detail, ALL_AGREE)
     yield from difference_lines(result, said=is_told, brief=not is_verbose(), spec=spec)

@@ -265,6 +265,8 @@ class StepRecord(LineRecorder):
                 self.table.note(Fact.IN_PLACE, label.action)
         if step.is_sample:
             self._note_changes(label.action, before, after)
+        if label.kind in REBOOTS and step.work:
+            self.session.objects.restarted()
         for handler, is_bug, exception in step.caught:
             is_answered = result is not None and result is not IGNORE
             if handler.is_broad:

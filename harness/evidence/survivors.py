@@ -24,6 +24,8 @@ class HostedObjects:
         self.entered: list[str] = []
         self.lives: dict[str, int] = {}
         self._known: dict[tuple[str, int], tuple[Callable[[], object], int]] = {}
+        self._newest: dict[tuple[str, type], Callable[[], object]] = {}
+        self._working: dict[tuple[str, type], tuple[Callable[[], object], int]] = {}
 
     def crash(self, host: str) -> None:
         """Begin a new life of a host."""
@@ -34,6 +36,7 @@ class HostedObjects:
         host = self.entered[-1]
         reference = weakref.ref(target) if type(target).__weakrefoffset__ else lambda: target
         self._known[host, id(target)] = reference, self.lives.get(host, 0)
+        self._newest[host, type(target)] = reference
         for part in parts:
             kind = type(part.__self__ if type(part) is MethodType else part)
             if kind is not type(target) and kind.__module__ != "builtins":
@@ -48,6 +51,15 @@ class HostedObjects:
             self.made(target, [*parts, *gc.get_referents(*(x for x in parts if type(x) is dict))])
         elif has_memory and life < self.lives.get(host, 0):
             self.table.note(_OUTLIVED, host, type(target).__name__)
+        if has_memory:
+            self._working[host, type(target)] = self._known[host, id(target)]
+
+    def restarted(self) -> None:
+        """Note the old objects whose replacements were thrown away, even if no step follows."""
+        for (host, kind), (old, life) in self._working.items():
+            is_replaced = self._newest[host, kind]() is not None
+            if life < self.lives.get(host, 0) and old() is not None and not is_replaced:
+                self.table.note(_OUTLIVED, host, kind.__name__)
 
 
 def survivors(table: SharedTable) -> list[str]:

@@ -250,7 +250,7 @@ class OmissionKind(BaseKind):
         _DOUBT,
         "THE CODE STILL HAS A MISTAKE THAT THE DESIGN HAS REPAIRED, which breaks {}",
     )
-    UNCLEARED_TRACE = _DOUBT, "the code is not cleared of a saved counterexample to {}"
+    UNCLEARED_TRACE = _DOUBT, "the code is not cleared of a counterexample to {}"
     UNUSABLE_TRACE = _LIMIT, "saved counterexamples that no longer fit the spec: {}"
     WRONG_RESULT = _DOUBT, "THE CODE RETURNS A WRONG RESULT from {}"
     UNCOMPARED_RESULT = (

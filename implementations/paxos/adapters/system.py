@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping
+from copy import deepcopy
 from typing import Any
 
 from quorate.harness import sessions
@@ -55,10 +56,21 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def propose(self, proposer: Any, ballot: int, value: Any) -> None:
         """A client asks; refused where the spec's number would be two ballots of the code."""
-        others = {name for name, used in self.used() if used.round == ballot} - {proposer.name}
-        if others and core.PaxosFlaw.BALLOT_REUSE.value not in self.flaws:
+        event = core.Propose(T, value.name, ballot)
+        others = {own for name, own in self.used() if own.round == ballot and name != proposer.name}
+        if (
+            others
+            and self.sites[proposer.name].up
+            and others.isdisjoint(self._ballots_for(proposer.name, event))
+        ):
             raise StepRefused(f"another proposer has used {ballot} in a ballot of its own")
-        self.feed(proposer.name, core.Propose(T, value.name, ballot))
+        self.feed(proposer.name, event)
+
+    def _ballots_for(self, name: str, event: core.Propose) -> list[core.Ballot]:
+        """The ballots that a proposer would log. A copy is asked, so that nothing changes."""
+        effects = deepcopy(self.sites[name].core).handle(event)
+        records = [effect.record for effect in effects if isinstance(effect, core.Persist)]
+        return [record.ballot for record in records if isinstance(record, core.BallotRecord)]
 
     def used(self) -> list[tuple[str, core.Ballot]]:
         """All (proposer, ballot) pairs logged so far, oldest first."""

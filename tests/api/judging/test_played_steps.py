@@ -1,0 +1,167 @@
+"""A step that the adapter plays clears no flaw, and the same step in the code does."""
+
+from pathlib import Path
+
+import pytest
+
+SPEC = """
+from quorate.language import *
+
+class Voucher(Spec):
+    unchecked: bool = flaw("a used voucher is paid again")
+    forgetful: bool = flaw("a restart forgets that the voucher was used")
+    day: int = 0
+    used: bool = False
+    paid: int = 0
+
+    @request
+    def tick(self) -> None:
+        self.day = 1
+
+    @request
+    def redeem(self) -> None:
+        within(self.day == 1)
+        require(self.unchecked or not self.used)
+        self.used = True
+        self.paid += 1
+
+    @crash
+    def reboot(self) -> None:
+        if self.forgetful:
+            self.used = False
+
+    @invariant
+    def once(self) -> bool:
+        return self.paid <= 1
+"""
+CODE = """
+class Till:
+    def __init__(self, disk):
+        self.disk = disk
+        self.used = disk["used"]
+
+    def redeem(self):
+        if self.used:
+            return "used"
+        self.used = True
+        self.disk.update(used=True, paid=self.disk["paid"] + 1)
+"""
+ADAPTER = """
+from quorate.harness import Control, Host, StepRefused
+from till import Till
+
+class Session:
+    def begin(self, initial):
+        self.day = self.paid = 0
+        self.disk = dict(used=False, paid=0)
+        with Host("till"):
+            self.till = Till(self.disk)
+
+    def apply(self, label, before, after):
+        self.day = after["day"]
+        if label.action == "redeem":
+            with Host("till"):
+                {guard}
+                {redeem}
+        if label.action == "reboot":
+            Host("till").crash()
+            with Host("till"):
+                {reboot}
+
+    def project(self):
+        return dict(day=self.day, used=self.till.used, paid={paid})
+
+    def close(self): ...
+
+class Adapter:
+    control = Control.IN_PROCESS
+    plays = {plays}
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+RIGHT = {
+    "guard": "",
+    "redeem": "if self.till.redeem(): raise StepRefused",
+    "reboot": "self.till = Till(self.disk)",
+    "paid": "self.disk['paid']",
+    "plays": (),
+}
+MANIFEST = """
+model = { name = "voucher", spec = "voucher:Voucher", title = "A voucher" }
+implementations = [{ name = "till", adapter = "till_adapter:Adapter" }]
+[[instances]]
+name = "correct"
+parameters = {}
+[[instances]]
+name = "forgetful"
+parameters = {}
+flaws = ["forgetful"]
+expected = "violated"
+violates = "once"
+"""
+GUARDED = {"guard": "if self.till.used: raise StepRefused"}
+PLAYED = {"redeem": "self.till.used = True; self.disk.update(used=True, paid=1)"}
+ECHO = {"guard": "self.paid = after['paid']", "paid": "self.paid"}
+
+
+def write(changes, strict='"0.4"'):
+    Path("voucher.py").write_text(SPEC)
+    Path("till.py").write_text(CODE)
+    Path("till_adapter.py").write_text(ADAPTER.format(**RIGHT | changes))
+    Path("manifest.toml").write_text(MANIFEST)
+    settings = f'manifests = ["manifest.toml"]\nworkers = 1\nstrict = {strict}'
+    Path("pyproject.toml").write_text(f"[tool.quorate]\n{settings}")
+
+
+def replayed(quorate, flaw):
+    quorate("check", "voucher", "--flaw", flaw, "--engine", "python", "--trace-dir", "kept")
+    ran = quorate("replay", "kept", "--fixed", "--json", "-")
+    return ran.status, ran.json["traces"][0]
+
+
+@pytest.mark.parametrize(
+    ("flaw", "changes", "words"),
+    [
+        ("unchecked", GUARDED, "has refused redeem()"),
+        ("unchecked", PLAYED, "has played redeem()"),
+        ("forgetful", PLAYED, "has played redeem()"),
+        ("forgetful", {"reboot": "pass"}, "has played reboot()"),
+        ("forgetful", {"reboot": "Till(self.disk)"}, "outlived"),
+        ("forgetful", ECHO, "from `after`"),
+    ],
+)
+def test_the_adapter_clears_nothing(quorate, flaw, changes, words):
+    write(changes)
+    status, trace = replayed(quorate, flaw)
+    assert (status, trace["evidence"]) == (3, "not_shown")
+    assert words in trace["reading"]
+
+
+@pytest.mark.parametrize(
+    ("flaw", "changes", "lines"), [("unchecked", {}, 6), ("forgetful", GUARDED, 5)]
+)
+def test_steps_that_the_flaw_does_not_concern_may_be_played(quorate, flaw, changes, lines):
+    write(changes)
+    status, trace = replayed(quorate, flaw)
+    assert (status, trace["evidence"], trace["doubts"]) == (0, "correct", [])
+    assert trace["code_evidence"]["lines_ran"] == lines
+
+
+def test_a_flaw_in_an_action_that_is_meant_to_be_played_is_not_about_the_code(quorate):
+    write(GUARDED | {"plays": ("redeem",)})
+    status, trace = replayed(quorate, "unchecked")
+    assert (status, trace["evidence"]) == (0, "assumed")
+
+
+@pytest.mark.parametrize(("changes", "expected"), [(GUARDED, 0), (PLAYED, 3)])
+def test_older_rules_stop_only_if_no_code_ran(quorate, changes, expected):
+    write(changes, strict="true")
+    status, trace = replayed(quorate, "unchecked")
+    assert (status, trace["evidence"]) == (expected, "not_shown")
+
+
+def test_ci_has_the_doubt_and_stays_green_under_older_rules(quorate):
+    write({"reboot": "pass"}, strict="true")
+    ran = quorate("ci", "-v")
+    assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (0, True), ran
