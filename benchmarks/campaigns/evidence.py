@@ -26,8 +26,8 @@ from quorate.support import lifeline
 
 _FOLDER = Path(__file__).parents[1] / "projects"
 _PROJECTS = "election", "mergegate", "raft", "wallet"
-_ROUNDS = 7
-_STATES = 300
+_ROUNDS = 5
+_STATES = 500
 _BUDGET = 1.2
 _OPTIONS = ConformanceOptions(
     cover=CoverageGoal.EDGES,
@@ -53,15 +53,16 @@ def measured(project: Path) -> None:
     """Print the row of a project, and end the process with its status."""
     model = find(str(project / "manifest.toml"))
     adapter = model.adapter(next(iter(model.adapters)))
-    instance = runnable(model, model.instances[0].parameters, ())
-    explored = explore(instance, _STATES, None)
+    instances = (runnable(model, one.parameters, ()) for one in model.instances if not one.flaws)
+    graphs = (explore(instance, _STATES, None) for instance in instances)
+    explored = max(graphs, key=lambda one: one.graph.edges)
 
     def plain() -> Conformance:
         return run_campaign([explored], adapter, _OPTIONS).conformance
 
     def recorded() -> Conformance:
         with recording(adapter, next(iter(model.classes), None), is_campaign=True) as record:
-            return with_evidence(plain(), record, instance)
+            return with_evidence(plain(), record, explored.graph.instance)
 
     result = recorded()
     ratio = statistics.median(_seconds(recorded) / _seconds(plain) for _ in range(_ROUNDS))

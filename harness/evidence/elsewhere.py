@@ -18,8 +18,8 @@ _REACHING = (
 """The modules of Python through which a caller has work done in another process or thread."""
 _SYSTEM_CALLS = "system", "write", "kill", "fork", "posix_spawn"
 _STREAMS = io.TextIOWrapper, io.BufferedWriter, io.BufferedRWPair, io.FileIO
-UNTRACEABLE = {"ctypes", "cffi", "subprocess", "multiprocessing", "sqlite3"}
-"""An adapter with these imports may run code without a call that shows it, such as a trigger."""
+UNTRACEABLE = {"ctypes", "cffi", "subprocess", "multiprocessing"}
+"""An adapter with these imports may run code without a call that shows it."""
 
 
 class CallSearch:

@@ -38,6 +38,7 @@ __tracebackhide__ = True  # for pytest
 
 ADAPTER_LINES = "lines of the adapter"
 REBOOTS = Kind.CRASH, Kind.RESTART
+OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
 _WATCHED = 100  # steps of an action, before any of them is routine
 _SAMPLED = 37  # The first steps show what an action changes, and then one in so many.
@@ -63,7 +64,8 @@ class Fact(StrEnum):
     WROTE = auto()
     ONLY_READ = auto()  # in a step that the spec allows
     ELSEWHERE = auto()  # A step had work done without probes.
-    NEARBY = auto()  # A heartbeat ran, or a function beside the session.
+    HEARTBEAT = auto()
+    HELPER = auto()  # A function ran that stands beside the session.
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
@@ -173,10 +175,10 @@ class StepRecord(LineRecorder):
         self._arm()
 
     def _is_routine(self, label: Label) -> bool:
-        """True if a campaign would learn nothing from knowing that this step too runs the code."""
+        """True if a campaign would learn nothing from the lines of one more such step."""
         if not self.is_campaign or self.session is None or self.session.objects.lives:
             return False
-        return self.table.has(Fact.WROTE, label.action)
+        return label.kind in OF_NETWORK or self.table.has(Fact.WROTE, label.action)
 
     def _begin_unattended(self, label: Label, *, is_overlapping: bool) -> None:
         """Begin a step of a scheduled case, which lasts until the next one begins.
@@ -326,7 +328,7 @@ class StepRecord(LineRecorder):
         """Note a call in the adapter's file, where a class may well be a part of the code."""
         if function.code.co_name not in CONSTRUCTORS or step.label.kind in REBOOTS:
             step.is_elsewhere |= function.is_method
-            self.table.note(Fact.NEARBY, step.label.action)
+            self.table.note(Fact.HELPER, step.label.action)
 
     def _site_of(self, frame: FrameType | None) -> Site | None:
         return frame and self._sites.get((frame.f_code.co_filename, frame.f_lineno))
@@ -351,7 +353,7 @@ class StepRecord(LineRecorder):
                 return
         label = step.label
         if label.kind not in _BY_TIME and _is_heartbeat(stack):
-            self.table.note(Fact.NEARBY, label.action)
+            self.table.note(Fact.HEARTBEAT, label.action)
             return
         if stack[-1].function.code.co_name in CONSTRUCTORS:
             self.table.note(Fact.BUILT, label.action)

@@ -16,13 +16,12 @@ from quorate.support.suggestions import suggestion
 
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
-from .record import ADAPTER_LINES, REBOOTS, Fact, StepRecord
+from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
 
 NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
 _RULES = "0.4"
-_OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 
 
 class RecordReader:
@@ -63,7 +62,7 @@ class RecordReader:
             return self._table.has(Fact.IN_PLACE, name) and restarts < len(crashes)
         if kind is Kind.RESTART:
             return not (crashes and all(self._table.has(Fact.BUILT, one) for one in crashes))
-        return kind not in _OF_NETWORK
+        return kind not in OF_NETWORK
 
     def _unseen(self, actions: tuple[ActionEvidence, ...]) -> str:
         if self._record.is_apart:
@@ -107,7 +106,7 @@ class RecordReader:
         others = [action for action in taken if self._kinds[action.action] not in REBOOTS]
         if not others or not all(action.is_played for action in others):
             return False
-        if any(table.has(Fact.NEARBY, action.action) for action in others):
+        if any(table.has(Fact.HEARTBEAT, action.action) for action in others):
             return False
         tests_recovery = table.notes(Fact.RAN) and all(action.is_declared for action in others)
         return self._has_unused_code() and not tests_recovery
@@ -118,6 +117,8 @@ class RecordReader:
         names = {function.code.co_qualname for function in functions}
         missed = {place.text for place in self.never_ran()}
         imported = {name for module in self._record.code.adapter_modules for name in vars(module)}
+        if self._table.notes(Fact.HELPER) or "sqlite3" in self._record.code.imports:
+            imported.clear()  # The code may be those functions of the adapter's file, or its SQL.
         for function in (one for one in functions if one.code.co_qualname in missed):
             owner = function.code.co_qualname.partition(".")[0]
             if function.has_memory or f"{owner}.__init__" in names:

@@ -168,7 +168,13 @@ def test_a_pass_names_the_lines_that_never_ran(tested, control):
 
 @both_controls
 def test_code_that_only_project_runs_is_not_tested(tested, control):
-    result = tested(PLAY, control=control, shown="self.disk.add(0) or self.disk.paid")
+    top = RIGHT["top"] + "\ndef one(): return 1"
+    result = tested(
+        "self.disk.paid += one()",
+        top=top,
+        control=control,
+        shown="self.disk.add(0) or self.disk.paid",
+    )
     assert (result.agreement, doubted(result)) == (ConformanceVerdict.INCONCLUSIVE, ["redeem"])
 
 
