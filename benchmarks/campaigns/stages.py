@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from unittest.mock import patch
 
+from quorate.checkers.code.conformance.campaign_work import Turn
 from quorate.checkers.code.conformance.turns import Task, Turns
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness.event_loop.sessions import SessionDriver
@@ -57,12 +58,12 @@ def metering() -> Iterator[StageCosts]:
     real_call = SessionDriver.call
     stage = None
 
-    def take(turns: Turns, task: Task, later: Sequence[Task], *, may_pause: bool) -> None:
+    def take(turns: Turns, task: Task, turn: Turn) -> None:
         nonlocal stage
         stage = task.part.work.stage
         applied[0] = 0
         began = processor_seconds()
-        real_take(turns, task, later, may_pause=may_pause)
+        real_take(turns, task, turn)
         costs.seconds[stage] = costs.seconds.get(stage, 0) + processor_seconds() - began
         costs.steps[stage] += applied[0]
 

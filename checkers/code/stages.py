@@ -9,6 +9,7 @@ from enum import Enum
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.support.plurals import counted
 from quorate.support.suggestions import brief, unknown
 
 CRASHES = 1200
@@ -56,6 +57,11 @@ def progress_line(stage: str, share: float, deadline: Deadline, detail: str = ""
         left = f"{seconds:.0f} s to the time limit" if seconds > 0 else "past the time limit"
     line = f"{stage}: {min(share, 0.99):.0%} done, {left}"
     return f"{line}; {detail}" if detail else line
+
+
+def shrinking(steps: int) -> str:
+    """The detail of a campaign's status while it tries a shorter run to a failure."""
+    return f"found a failure, and shrinking it: {counted(steps, 'step')}"
 
 
 @dataclass(frozen=True)

@@ -3,32 +3,32 @@
 from __future__ import annotations
 
 import math
-from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter, Control, is_threaded
+from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
-from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.instance import Instance
-from quorate.support.limits import NO_DEADLINE, Deadline, Limit
-from quorate.support.omissions import Omission, OmissionKind
-from quorate.support.processes import ProcessDied
+from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.stalls import WorkerStalled
-from quorate.traces.trace import Setting
+from quorate.traces.trace import stored
 
 from ..stages import CampaignStage
-from .campaign_plan import TRANSITIONS, Part, Work
-from .campaign_work import SECONDS, CampaignWork, Finding, InstanceFamily
-from .inputs import ConformanceOptions, ExploredInstance, explore
-from .result import Conformance, DivergenceGroup
-from .runner.timeouts import StopReason
-from .tested_guards import combined
-from .totals import total, total_overlaps, with_broken_claims, with_contacts
-from .transitions.search import TransitionTester
-from .turns import Task
+from .campaign_plan import Work
+from .campaign_work import SECONDS, CampaignWork, Finding, Search, lack_of_time
+from .guards.stage import GuardSearch
+from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
+from .larger.driving import CodeUnderTest
+from .larger.stage import LargerSearch
+from .result import Conformance
+from .runner.runs import SpecRun
+from .totals import with_broken_claims, with_contacts
+from .transitions.stage import TransitionSearch
+from .turns import Turns
 from .wrong_results import result_group
 
 __all__ = ["SECONDS", "CampaignResult", "InstanceFamily", "run", "run_campaign"]
@@ -76,242 +76,189 @@ def run_campaign(
     spent = min(
         sum(instance.seconds for instance in instances), (options.time_limit or math.inf) / 2
     )
-    campaign = _Campaign(adapter, options, family, Deadline(options.time_limit, spent))
-    found = campaign.completed(instances)
+    deadline = Deadline(options.time_limit, spent)
+    campaign = _Campaign(CampaignWork(instances, adapter, options, family, deadline))
+    found = campaign.completed()
     if not campaign.may_be_disturbed(found):
         return found
-    alone = _Campaign(adapter, replace(options, workers=1), family, campaign.deadline)
-    found = alone.completed(instances)
+    alone = replace(options, workers=1)
+    found = _Campaign(CampaignWork(instances, adapter, alone, family, deadline)).completed()
     if found.conformance.is_cut_short and not found.conformance.divergences:
         reasons = *found.conformance.reasons, "a failure did not repeat within the time limit"
         return replace(found, conformance=replace(found.conformance, reasons=reasons))
     return found
 
 
-class _Campaign(CampaignWork):
+def _search_class(work: Work) -> type[Search]:
+    """The searches on the scheduled loop take long to import, and many campaigns have none."""
+    plain: dict[Work, type[Search]] = {
+        Work.TRANSITIONS: TransitionSearch,
+        Work.LARGER: LargerSearch,
+        Work.GUARDS: GuardSearch,
+    }
+    if work in plain:
+        return plain[work]
+    from .crashes.stage import CrashSearch, LostAnswerSearch
+    from .overlaps.stage import OverlapSearch
+
+    if work is Work.OVERLAPS:
+        return OverlapSearch
+    return CrashSearch if work is Work.CRASHES else LostAnswerSearch
+
+
+class _Campaign:
     """Gives the parts their turns, and adds up their results."""
 
-    def completed(self, instances: Sequence[ExploredInstance]) -> CampaignResult:
+    def __init__(self, work: CampaignWork) -> None:
+        self._work = work
+        self._turns = Turns(work, _search_class)
+        work.options = replace(work.options, progress=self._turns.tell)
+        self._transitions = TransitionSearch(work, work.whole, amount=1)
+        self._turns.tasks[0].searches[work.whole] = self._transitions
+        self._was_interrupted = False
+
+    def completed(self) -> CampaignResult:
         """Run the stages, up to an interrupt, and add them up."""
-        compared = ComparedVariableCounts()
-        self.testers = [
-            TransitionTester(instance, self.adapter, self.options, compared)
-            for instance in instances
-        ]
-        is_scheduled = self.plan.is_scheduled  # Intercepting anew takes time.
+        work = self._work
+        is_scheduled = work.plan.is_scheduled  # Intercepting anew takes time.
+        late: list[Omission] = []
         with outside.recording() as record:
             try:
-                with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
+                with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()
+                late += () if self._turns.has_failure else self._late_work()
             except KeyboardInterrupt:
-                self._note_interrupt()
+                self._was_interrupted = True
+                work.reasons.append(str(INTERRUPTION))
             except WorkerStalled as stall:
-                self.reasons.append(str(stall))
-        with strict_awaiting(self.adapter):
-            found = self._result()
-        claims = None if self.family is None else self.family.properties
+                work.reasons.append(str(stall))
+        with strict_awaiting(work.adapter):
+            found = self._result(late)
+        claims = None if work.family is None else work.family.properties
         result = with_broken_claims(found.conformance, record, claims)
         return replace(found, conformance=with_contacts(result, record))
 
+    def _run(self) -> None:
+        """Forbidden steps come last. Other work follows them only if they have left no damage."""
+        turns = self._turns
+        turns.begin()
+        turns.use_spare_time()
+        if self._can_run_again_alone() and not turns.has_failure and self._is_hindered():
+            return
+        turns.take_final()
+        if turns.can_go_on and self._transitions.still_agrees():
+            turns.use_spare_time()
+
+    def _is_hindered(self) -> bool:
+        return bool(self._work.reasons) or any(x.hindrances() for x in self._turns.searches)
+
+    def _can_run_again_alone(self) -> bool:
+        work = self._work
+        has_workers = work.options.workers > 1 and work.plan.is_scheduled
+        return has_workers and not (work.deadline.is_over or self._was_interrupted)
+
     def may_be_disturbed(self, found: CampaignResult) -> bool:
         """True if a failure may stem from sessions in several workers that share a file."""
-        result = found.conformance
-        options = self.options
         if not self._can_run_again_alone():
             return False
-        if not result.groups or result.groups[0].race is not None:
-            return bool(self.reasons) and not result.groups  # A search repeats its own failures.
-        if result.groups[0].trace.meta.keys is not None or result.groups[0].guard is not None:
+        if not found.conformance.groups:
+            return self._is_hindered()
+        group = found.conformance.groups[0]
+        trace = group.trace
+        if group.race is not None:
+            return False  # A search repeats its own failures.
+        if trace.meta.keys is not None or group.guard is not None:
             return False  # One process takes the runs with several keys, and tests the guards.
-        from .larger.driving import CodeUnderTest
-        from .runner.runs import SpecRun
-
-        code = CodeUnderTest(self.adapter, options.flaws, options.step_limit, NO_DEADLINE)
-        trace = result.groups[0].trace
-        with suppress(KeyboardInterrupt), strict_awaiting(self.adapter):
+        work = self._work
+        code = CodeUnderTest(work.adapter, work.options.flaws, work.options.step_limit, NO_DEADLINE)
+        with suppress(KeyboardInterrupt), strict_awaiting(work.adapter):
             runs = [SpecRun(trace.states, trace.labels)]
             return code.failure(found.instance, trace.meta.parameters, runs) is None
         return False
 
-    def _can_run_again_alone(self) -> bool:
-        if self.options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
-            return False
-        if self.deadline.is_over or self.was_interrupted:
-            return False
-        return not any(tester.ended is StopReason.INTERRUPTED for tester in self.testers)
-
-    def _run(self) -> None:
-        """Give each part its turns. Time that is left goes to the work that was cut short."""
-        self._take_turn(self.turns.tasks[0], self.turns.tasks[1:], may_pause=True)
-        self.turns.tasks[1:] = map(self._task, self.plan.later_parts())
-        waiting = self._first_turns()
-        if self.finding is None:
-            self._last_turns(self.turns.unfinished)
-        elif waiting and not self.plan.fail_fast:
-            self._look_for_earlier_failure(self.finding, waiting)
-        self._revise_plan()
-        if self.plan.is_rationed and any(search.is_late for search in self.crash_searches):
-            self._take_turn(Task(Part(Work.CRASHES, weight=1), self._resume_crashes()), [])
-        self._note_crashes()
-        self._resume_transitions()
-        if not (self.reasons and self._can_run_again_alone()):
-            for task in self.turns.final:
-                self._take_turn(task, [])
-
-    def _resume_transitions(self) -> None:
-        """Use the spare time. The transitions that the verdict needs may take all that is left."""
-        self.turns.current = self.turns.tasks[0]
-        for tester in sorted(self.testers, key=lambda tester: tester is not self._needed):
-            deadline = self.deadline if tester is self._needed else self.turns.spare
-            is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not deadline.is_over
-            if is_open and tester.ended is StopReason.LATE:
-                with strict_awaiting(self.adapter):
-                    tester.drive(deadline)
-
-    def _first_turns(self) -> list[Task]:
-        """Begin the later parts, up to one with a failure. Return the unfinished ones before it.
-
-        The searches in larger instances begin no stage, so they wait for all that has paused.
-        """
-        tasks = [task for task in self.turns.tasks if not task.part.is_final]
-        waiting = [] if tasks[0].is_done else [tasks[0]]
-        for at, task in enumerate(tasks[1:], 1):
-            if not (waiting and task.part.is_in_larger):
-                self._take_turn(task, tasks[at + 1 :], may_pause=not task.part.is_in_larger)
-            if self.finding or task.has_failure:
-                break
-            if not task.is_done:
-                waiting.append(task)
-        return waiting
-
-    def _last_turns(self, waiting: list[Task]) -> None:
-        while waiting:
-            self._take_turn(task := waiting.pop(0), waiting)
-            if task.part is TRANSITIONS:  # Its later steps may be the first to use a server.
-                known = {planned.part.work for planned in self.turns.tasks}
-                new = [self._task(x) for x in self.plan.later_parts() if x.work not in known]
-                self.turns.tasks += new
-                waiting += new
-
-    def _look_for_earlier_failure(self, finding: Finding, waiting: list[Task]) -> None:
-        """A failure of an earlier part is plainer, and the result must not depend on the pauses."""
-        self.finding = None
-        try:
-            self._last_turns(waiting)
-        finally:
-            if self.finding is None and not self._has_failed_before(finding.stage):
-                self.finding = finding
-
-    def _take_turn(self, task: Task, later: Sequence[Task], *, may_pause: bool = False) -> None:
-        stage = task.part.work.stage
-        if not self._can_go_on(stage):
-            return
-        self._revise_plan()
-        if stage in self.options.stages and stage not in self.ran:
-            self.ran.append(stage)
-        try:
-            self.turns.take(task, later, may_pause=may_pause)
-        except ProcessDied as died:
-            self.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
-        except Limit.TIME.reached():
-            self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
-        if task.part is TRANSITIONS:
-            self._revise_plan()
-            self._wrap_new_locks()
-
-    def _wrap_new_locks(self) -> None:
-        """The steps may have imported modules with locks. Rationed runs cannot each look."""
-        if self.plan.is_rationed and is_threaded(self.adapter):
-            from quorate.harness.event_loop.intercepting import wrap_all_locks_once
-
-            wrap_all_locks_once.cache_clear()
-            wrap_all_locks_once()
-
     # -- the result --------------------------------------------------------------------------------
+
+    def _begun(self) -> dict[Work, list[Search]]:
+        """The searches of each kind of work after the transitions that has had a turn."""
+        found: dict[Work, list[Search]] = {}
+        for task in self._turns.tasks[1:]:
+            if task.has_begun:
+                found.setdefault(task.part.work, []).extend(task.searches.values())
+        return found
+
+    def _late_work(self) -> Iterator[Omission]:
+        """Name each kind of unfinished work once, by what it has done in all instances."""
+        begun = self._begun()
+        for task in self._turns.tasks[1:]:
+            searches = begun.get(task.part.work, ())
+            if not task.is_done or any(search.is_cut_short for search in searches):
+                yield lack_of_time(task.part.work.value, sum(x.tested for x in searches))
 
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""
-        stages = self.options.stages
-        if not self.options.are_stages_named or self.adapter.control is Control.SCHEDULED:
+        options = self._work.options
+        if not options.are_stages_named or self._work.plan.is_scheduled:
             return []
         impossible = {CampaignStage.OVERLAPS}
         if not result.can_tear:
             impossible.add(CampaignStage.CRASHES)
-        return OmissionKind.UNRUN_STAGE.each(x.value for x in stages if x in impossible)
+        return OmissionKind.UNRUN_STAGE.each(x.value for x in options.stages if x in impossible)
 
-    def _with_results(self, result: Conformance) -> Conformance:
-        """Add the wrong results that have not ended their runs. One fails a strict project."""
-        record = self.testers[0].compared.results
-        self.omissions += record.uncompared()
-        tolerated = list(result.tolerated)
-        for wrong in record.wrong():
-            group = result_group(wrong, self.testers[0].instance)
-            if self.options.strict and not (self.finding or result.divergences):
-                self.finding = self._found_in(wrong.run.parameters, group)
-            else:
-                tolerated.append(replace(group, doubt=wrong.doubt))
-        return replace(result, tolerated=tuple(tolerated))
+    def _wrong_result(self, wrong: WrongResult) -> Finding:
+        work = self._work
+        group = result_group(wrong, work.whole.instance)
+        for small in work.small:
+            if stored(small.instance.parameters) == wrong.run.parameters:
+                stage = CampaignStage.LARGER if group.trace.meta.keys else self._turns.ran[0]
+                return Finding(stage, small.about, small.instance, group)
+        assert work.family is not None
+        instance = work.family.make(wrong.run.parameters)
+        return Finding(CampaignStage.LARGER, work.nearest(instance), instance, group)
 
-    def _found_in(self, parameters: Mapping[str, Setting], group: DivergenceGroup) -> Finding:
-        for tester in self.testers:
-            if tester.parameters == parameters:
-                stage = CampaignStage.LARGER if group.trace.meta.keys else self.ran[0]
-                return Finding(stage, tester.explored, tester.instance, group)
-        assert self.family is not None
-        instance = self.family.make(parameters)
-        return Finding(CampaignStage.LARGER, self._nearest(instance), instance, group)
+    def _failures(self) -> CampaignResult:
+        """The transitions with the plainest finding. A wrong result fails a strict project."""
+        work = self._work
+        transitions = self._transitions
+        result = transitions.result()
+        wrong = list(work.compared.results.wrong())
+        findings = filter(None, (search.finding for search in self._turns.searches))
+        found = next((x for x in findings if not transitions.has_failed_before(x.stage)), None)
+        if wrong and work.options.strict and not (found or result.divergences):
+            found = self._wrong_result(wrong.pop(0))
+        groups = (replace(result_group(x, work.whole.instance), doubt=x.doubt) for x in wrong)
+        result = replace(result, tolerated=tuple(groups))
+        if found is None:
+            named = [tester for tester in transitions.testers if tester.explored.is_named]
+            main = (transitions.failed or named or transitions.testers)[-1]
+            return CampaignResult(result, main.explored, main.instance)
+        result = replace(
+            result,
+            divergences=(found.group.first, *result.divergences),
+            groups=(found.group, *result.groups),
+            failed_stage=found.stage,
+        )
+        return CampaignResult(result, found.about, found.instance)
 
-    def _result(self) -> CampaignResult:
+    def _result(self, late: Sequence[Omission]) -> CampaignResult:
         """Add up what the stages have done."""
-        named = [tester for tester in self.testers if tester.explored.is_named]
-        failed = [tester for tester in self.testers if tester.done.failures]
-        main = (failed or named or self.testers)[-1]
-        specs = [tester.graph.instance.ir for tester in self.testers]
-        result = self._with_results(total([tester.result() for tester in self.testers], specs))
-        overlaps = total_overlaps(self.overlaps)
-        crashes = [search.found for search in self.crash_searches]
-        reasons = [*result.reasons, *self.reasons]
-        if not result.edges:
-            reasons.insert(0, "the instance has no step that could be tried")
-        if overlaps and overlaps.unjudged and not self.finding:
-            pairs = "; ".join(overlaps.unjudged)
-            reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
-        if overlaps and overlaps.blind:
-            doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
-            result = replace(result, unjudged=(*result.unjudged, doubt))
-        self._note_late_work()
-        for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
-            is_sample_enough = self.plan.is_rationed and tester.done.covered.any()
-            if tester is self._needed and not (tester.fits or is_sample_enough):
-                reasons += tester.late()
-            else:
-                what = f"transitions of {tester.explored.name or 'the instance'}"
-                self._note_late(what, tester.done.steps)
+        work = self._work
+        found = self._failures()
+        result = found.conformance
+        for kind, searches in self._begun().items():
+            result = _search_class(kind).summed(work, searches, result)
+        reasons = [*result.reasons, *work.reasons]
+        reasons += (reason for search in self._turns.searches for reason in search.hindrances())
+        uncompared = work.compared.results.uncompared()
+        omissions = *result.left_out, *uncompared, *late, *self._unrun_stages(result)
         result = replace(
             result,
             reasons=tuple(dict.fromkeys(reasons)),
-            larger=self.larger,
-            tears=result.tears + self.tears + sum(x.crashes for x in crashes),
-            cancellations=sum(x.cancellations for x in crashes),
-            lost_answers=self.lost_answers,
-            crash_points=dict(sum((Counter(x.points) for x in crashes), Counter[str]())),
-            overlaps=overlaps,
-            guards=combined(self.guards),
-            guard_steps=self.guard_steps,
-            tolerated=(*result.tolerated, *self.tolerated),
-            stages=tuple(self.ran),
-            failed_stage=CampaignStage.TRANSITIONS if failed else None,
-            left_out=tuple(dict.fromkeys(self.omissions)),
+            stages=tuple(self._turns.ran),
+            left_out=tuple(dict.fromkeys(omissions)),
         )
-        result = replace(result, left_out=(*result.left_out, *self._unrun_stages(result)))
-        if result.is_untried and not (failed or self.finding or result.reasons):
+        if result.is_untried and not (result.groups or result.reasons):
             reason = "the selected stages have nothing to try"
             if result.is_cut_short:
                 reason = "time ran out before anything was tried"
             result = replace(result, reasons=(reason,))
-        if (found := self.finding) is None:
-            return CampaignResult(result, main.explored, main.instance)
-        divergences = (found.group.first, *result.divergences)
-        groups = (found.group, *result.groups)
-        result = replace(result, divergences=divergences, groups=groups, failed_stage=found.stage)
-        return CampaignResult(result, found.about, found.instance)
+        return replace(found, conformance=result)

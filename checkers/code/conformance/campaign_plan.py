@@ -47,7 +47,7 @@ class Part:
 
     @property
     def is_final(self) -> bool:
-        """True if no other work may follow it. A forbidden step may hang, or keep a global lock."""
+        """True if it waits for the others. A forbidden step may hang, or keep a global lock."""
         return self.work is Work.GUARDS
 
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
 from quorate.support.omissions.strictness import Strictness
+from quorate.traces.trace import Setting
 
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ..stages import CampaignStage
@@ -52,6 +53,19 @@ class ExploredInstance:
     name: str = ""
     is_named: bool = True
     roomy: Instance | None = None
+
+
+@dataclass(frozen=True)
+class InstanceFamily:
+    """A spec in any size: its name in commands, its builder, and its claims (None: all).
+
+    `threshold` finds the highest count that the code compares with, which some sizes are to pass.
+    """
+
+    model: str
+    make: Callable[[Mapping[str, Setting]], Instance]
+    properties: Collection[str] | None
+    threshold: Callable[[], int] = lambda: 0
 
 
 def explore(

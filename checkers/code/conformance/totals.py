@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate.harness.adapter import Control
 from quorate.harness.outside import Contact, OutsideRecord
@@ -15,6 +15,9 @@ from quorate.language.ir.nodes import SpecIR
 from ..judge.claims import broken_claim_doubt
 from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
+
+if TYPE_CHECKING:
+    from ..interleaving import Interleaving
 
 _ADDED = (
     "states",
@@ -72,17 +75,21 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
     """
     if not parts:
         return None
-    searches = [part.search for part in parts]
-    search = replace(
-        searches[-1],
-        **_sums(searches, ("schedules", "different", "trivial", "seconds")),
-        omissions=tuple(dict.fromkeys(each for search in searches for each in search.omissions)),
-    )
+    search = total_schedules([part.search for part in parts])
     unjudged = (pair for pair in parts[0].unjudged if all(pair in part.unjudged for part in parts))
     sums = _sums(parts, ("cases", "left_out", "blind"))
     sums["blind_actions"] = tuple(sorted({pair for part in parts for pair in part.blind_actions}))
     doubts = tuple(dict.fromkeys(doubt for part in parts for doubt in part.doubts))
     return replace(parts[-1], search=search, unjudged=tuple(unjudged), doubts=doubts, **sums)
+
+
+def total_schedules(searches: Sequence[Interleaving]) -> Interleaving:
+    """The runs of several searches, with the failure of the last, if it has one."""
+    return replace(
+        searches[-1],
+        **_sums(searches, ("schedules", "different", "trivial", "seconds")),
+        omissions=tuple(dict.fromkeys(each for search in searches for each in search.omissions)),
+    )
 
 
 def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:

@@ -1,99 +1,197 @@
-"""Divides the time of a campaign among its parts, and tells how far it has come.
+"""The loop that shares the time of a campaign among its parts, and tells how far it has come.
 
-A part has up to two turns. In the first, it pauses once it has used a share of its time, so that
-all stages begin early. In the second, it goes on where it paused. A final part has one turn after
-all those, and they leave time for it.
+The parts take turns, in rounds. In the first round each pauses after a share of its time, so that
+all stages begin early. Further rounds follow until the work or the time has ended.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
-from dataclasses import dataclass
+import math
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import dataclass, field
 
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline, Limit
+from quorate.support.processes import ProcessDied
 
-from ..stages import progress_line
-from .campaign_plan import Part
+from ..stages import CampaignStage, progress_line
+from .campaign_plan import TRANSITIONS, Part, Work
+from .campaign_work import CampaignWork, Search, StartStates, Turn
 
 FIRST_SHARE = 1 / 3
 """The fraction of its time after which a part pauses in its first turn."""
-
-Steps = Iterator[bool]
-"""Does the work of a part, and yields to pause: True if it has come upon a failure."""
+_SHORTEST_TURN = 1.0  # seconds
 
 
 @dataclass(eq=False)
 class Task:
-    """A part under way. `fraction` is roughly how much of it is done.
-
-    Unless its stage `is_selected`, it only prepares the others, and is no part of the progress.
-    """
+    """A part under way, with a search of one `kind` for each instance that it has begun."""
 
     part: Part
-    steps: Steps
-    is_selected: bool = True
-    is_done: bool = False
-    has_failure: bool = False
-    fraction: float = 0.0
+    kind: type[Search]
+    work: CampaignWork
+    searches: dict[StartStates, Search] = field(default_factory=dict)
+    has_begun: bool = False
+    is_broken_off: bool = False
+
+    @property
+    def is_done(self) -> bool:
+        """True if it has nothing left. More runs in larger instances can give it new work."""
+        return self.is_broken_off or (self.has_begun and not any(self._unfinished()))
+
+    @property
+    def fraction(self) -> float:
+        """The share of its work that is done, roughly."""
+        if self.is_done:
+            return 1.0
+        shares = (1 if search.is_done else search.fraction for search in self.searches.values())
+        return sum(shares) / max(len(self.kind.starts(self.work, self.part)), 1)
+
+    def rules_out(self, stage: CampaignStage) -> bool:
+        """True if it has a failure after which a stage need not run."""
+        return any(search.rules_out(stage) for search in self.searches.values())
+
+    def advance(self, turn: Turn) -> None:
+        """Divide a turn, and the amount that is left, among the unfinished instances."""
+        self.has_begun = True
+        parts = len(list(self._unfinished()))
+        for start in self._unfinished():
+            if start not in self.searches:
+                left = self.part.amount - sum(search.spent for search in self.searches.values())
+                self.searches[start] = self.kind(self.work, start, max(left // parts, 1))
+            self.searches[start].advance(turn.divided(parts))
+            if turn.may_pause and not self.searches[start].is_done:
+                break
+            parts = max(parts - 1, 1)
+
+    def _unfinished(self) -> Iterator[StartStates]:
+        """Yield the instances with work left, up to the first that has a finding."""
+        for start in self.kind.starts(self.work, self.part):
+            if start not in self.searches or not self.searches[start].is_done:
+                yield start
+            if start in self.searches and self.searches[start].finding:
+                return
 
 
 class Turns:
-    """The `tasks` of a campaign, and the time of the one whose turn it is.
+    """The `tasks` of a campaign in their order, and the stages that `ran`."""
 
-    1. The `deadline` ends work, and so may lose some. Time that is not used goes to later turns.
-    2. Work that can be resumed pauses after the `share` of its time. That is 1 in a last turn.
-    """
-
-    def __init__(self, whole: Deadline, tasks: list[Task], say: Callable[[str], None]) -> None:
-        self.tasks = tasks
-        self.current = tasks[0]
-        self.deadline = whole
-        self.share = 1.0
-        self._whole = whole
-        self._say = say
-        self._usual = whole.remaining / _weight(tasks)  # for each weight; half if others overrun
+    def __init__(self, work: CampaignWork, kind_of: Callable[[Work], type[Search]]) -> None:
+        self.tasks: list[Task] = []
+        self.ran: list[CampaignStage] = []
+        self._work = work
+        self._kind_of = kind_of
+        self._say = work.options.progress
+        self._follow_plan()
+        self._current = self.tasks[0]
+        self._usual = work.deadline.remaining / _weight(self.tasks)  # seconds for each weight
 
     @property
-    def unfinished(self) -> list[Task]:
-        """The tasks that have paused or not begun, in order, without the final ones."""
-        return [task for task in self.tasks if not (task.is_done or task.part.is_final)]
+    def searches(self) -> list[Search]:
+        """The searches that have begun. An earlier one has plainer failures."""
+        return [search for task in self.tasks for search in task.searches.values()]
 
     @property
-    def final(self) -> list[Task]:
-        """The final tasks that have not run."""
-        return [task for task in self.tasks if task.part.is_final and not task.is_done]
+    def has_failure(self) -> bool:
+        """True if some part has found a failure."""
+        return any(task.rules_out(CampaignStage.GUARDS) for task in self.tasks)
 
     @property
-    def spare(self) -> Deadline:
-        """The end of the time that the final tasks do not need."""
-        kept = self._usual * _weight(self.final) if self._whole.seconds else 0
-        return Deadline(self._whole.remaining - kept)
+    def can_go_on(self) -> bool:
+        """True if work is left, with time for it. Without a limit, each search has its own."""
+        has_time = _SHORTEST_TURN < self._work.deadline.remaining < math.inf
+        return has_time and bool(self._open()) and not self.has_failure
 
-    def take(self, task: Task, later: Sequence[Task], *, may_pause: bool) -> None:
-        """Give a task its turn, and leave time for the `later` and the final ones."""
-        each = self._whole.remaining / _weight({task, *later, *self.final})
-        self.current = task
-        self.deadline = Deadline(task.part.weight * max(each, self._usual / 2))
-        is_alone = self.unfinished == [task]
-        self.share = FIRST_SHARE if may_pause and self._whole.seconds and not is_alone else 1.0
+    def begin(self) -> None:
+        """Give each part its share of the time, but for the final ones."""
+        if self._work.deadline.seconds:
+            self._round(share=FIRST_SHARE)
+        self._round()
+
+    def take_final(self) -> None:
+        """Give the final parts their turn."""
+        for task in self._open():
+            if task.part.is_final:
+                self.take(task, Turn(self._time_for(task, [task])))
+
+    def use_spare_time(self) -> None:
+        """Go on in rounds, for as long as one of them gets any further."""
+        before = -1
+        while self.can_go_on and before != (now := sum(x.effort for x in self.searches)):
+            before = now
+            reserved = [task for task in self._open() if task.part.is_final and not task.has_begun]
+            waiting = [task for task in self._open() if task not in reserved]
+            while waiting and self.can_go_on:
+                spare = self._work.deadline.remaining - self._usual * _weight(reserved)
+                seconds = spare * waiting[0].part.weight / _weight(waiting)
+                task = waiting.pop(0)
+                if any(search.is_needed for search in task.searches.values()):
+                    self.take(task, Turn(self._work.deadline))
+                elif seconds > _SHORTEST_TURN:
+                    self.take(task, Turn(Deadline(seconds)))
+
+    def _round(self, share: float = 1.0) -> None:
+        passed = {task for task in self.tasks if task.part.is_final}
+        while task := next((task for task in self._open() if task not in passed), None):
+            waiting = [x for x in self._open() if x not in passed or x.part.is_final]
+            others = [x for x in self._open() if not (x is task or x.part.is_final)]
+            passed.add(task)
+            if not (share < 1 and task.part.is_in_larger):  # That begins no stage.
+                self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
+
+    def _time_for(self, task: Task, waiting: Collection[Task]) -> Deadline:
+        """A part gets half of its usual time even if others have overrun."""
+        each = self._work.deadline.remaining / _weight(waiting)
+        return Deadline(task.part.weight * max(each, self._usual / 2))
+
+    def _open(self) -> list[Task]:
+        """The tasks with work left.
+
+        Those before a failure go on, so that the result does not depend on the pauses.
+        """
+        found = []
+        for at, task in enumerate(self.tasks):
+            others = self.tasks if self._work.plan.fail_fast else self.tasks[:at]
+            stage = task.part.work.stage
+            if not (task.is_done or any(x.rules_out(stage) for x in others if x is not task)):
+                found.append(task)
+        return found
+
+    def take(self, task: Task, turn: Turn) -> None:
+        """Give a task a turn."""
+        work = self._work
+        stage = task.part.work.stage
+        if stage in work.options.stages and stage not in self.ran:
+            self.ran.append(stage)
+        self._current = task
         self.tell()
         try:
-            task.has_failure = next(task.steps)
-        except StopIteration:
-            task.is_done = True
+            task.advance(turn)
+        except ProcessDied as died:
+            work.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
+            task.is_broken_off = True
+        except Limit.TIME.reached():
+            work.reasons.append(f"stage {stage.value}: the code ran past the time limit")
+            task.is_broken_off = True
+        work.revise_plan()
+        if stage is CampaignStage.TRANSITIONS:  # Its steps may be the first to use a server.
+            self._follow_plan()
 
-    def pause(self, deadline: Deadline) -> Deadline:
-        """The time at which work with a deadline pauses."""
-        return Deadline(deadline.remaining * self.share) if self.share < 1 else NO_DEADLINE
+    def _follow_plan(self) -> None:
+        known = {(task.part.work, task.part.is_in_larger): task for task in self.tasks}
+        self.tasks = []
+        for part in (TRANSITIONS, *self._work.plan.later_parts()):
+            new = Task(part, self._kind_of(part.work), self._work)
+            task = known.get((part.work, part.is_in_larger), new)
+            task.part = part
+            self.tasks.append(task)
 
     def tell(self, detail: str = "") -> None:
         """Report the stage, the share of the campaign that is done, and the time that is left."""
-        if not self.current.is_selected:
-            return
-        tasks = [task for task in self.tasks if task.is_selected]
-        left = sum(task.part.weight * (1 - task.fraction) for task in tasks if not task.is_done)
-        stage = self.current.part.work.stage.value
-        self._say(progress_line(stage, 1 - left / _weight(tasks), self._whole, detail))
+        tasks = [task for task in self.tasks if task.part.work.stage in self._work.options.stages]
+        if self._current in tasks:
+            done = sum(task.part.weight * task.fraction for task in tasks) / _weight(tasks)
+            stage = self._current.part.work.stage.value
+            self._say(progress_line(stage, done, self._work.deadline, detail))
 
 
 def _weight(tasks: Collection[Task]) -> float:

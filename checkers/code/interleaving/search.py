@@ -15,7 +15,7 @@ import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, nullcontext, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import count
 from typing import Any, TypeVar
@@ -49,12 +49,12 @@ from quorate.support.system import usable_cores
 from .alarm import BLOCKING, BLOCKS, SPINS
 from .alternation import AlternatingSearch, Trial
 from .collisions import FRESH_VALUES, collision, with_fresh_values
-from .coverage import ThreadCoverage
 from .options import require_options
 from .result import Interleaving, SavedSchedule
 from .running import Observation, Program, ScheduledRun, run
 from .shrinking import shrunk
 from .strategies import SEEDS, kills, strategy
+from .tally import RunTally
 
 T = TypeVar("T")
 
@@ -95,6 +95,7 @@ def interleave(
     preemptions: int | None = None,
     preemptive: bool = True,
     share: float | None = None,
+    skipped: int = 0,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
     """Run a function without arguments under many schedules, or under a `saved` one.
@@ -106,7 +107,8 @@ def interleave(
     The lines of the `libraries` count as the program's.
     Unless it is `preemptive`, a thread runs until it blocks. With a `share` of a larger budget, the
     search and the shrinking get that many seconds each, and `time_limit` bounds only a single run.
-    With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
+    With `fixed_clocks`, the runs are those of `Schedule.fixed`. A search that resumes
+    another leaves out the first `skipped` of its `schedules`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
     require_options(
@@ -120,7 +122,7 @@ def interleave(
         checked_libraries(saved.schedule.libraries)
     elif libraries is not None:
         plain = replace(plain, libraries=checked_libraries(libraries))
-    shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
+    shared = multiprocessing.RawArray("q", 3)  # the runs so far; 1 after Ctrl-C; 1 while shrinking
     cores = workers or usable_cores()
     most = schedules or math.inf
 
@@ -142,6 +144,7 @@ def interleave(
                 shared=shared,
                 preemptions=preemptions,
                 preemptive=preemptive,
+                skipped=skipped,
             )
             search.allow(share)
             return search.concluded(saved)
@@ -149,47 +152,17 @@ def interleave(
     def stop() -> None:
         shared[1] = 1
 
+    def tell() -> None:
+        progress("found a failure, and shrinking it" if shared[2] else counted(shared[0], "run"))
+
     number_newer_classes()
-    pool = ProcessPool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
+    pool = ProcessPool(on_wait=tell, on_interrupt=stop)
     (finished,) = pool.run(searching, [None])
     return finished.result()
 
 
 class _Collided(Exception):
     """The search has to begin again, since runs with one seed have disturbed each other."""
-
-
-@dataclass
-class _ScheduleBatchResult:
-    """The outcome of some runs. The last of them is `failed`, if one is."""
-
-    runs: int = 0
-    trivial: int = 0
-    broken: int = 0
-    """The runs in which a fault broke a connection to a server. It ended those `disconnected`."""
-    disconnected: int = 0
-    digests: set[int] = field(default_factory=set)
-    faults: Counter[str] = field(default_factory=Counter)
-    omissions: Counter[Omission] = field(default_factory=Counter)
-    """Each with its number of runs; 0 if it is about the whole search."""
-    functions: set[str] = field(default_factory=set)
-    libraries: set[str] = field(default_factory=set)
-    escape: AbortReason | None = None
-    """The first thing that the program has done, and that cannot be scheduled."""
-    failed: ScheduledRun | None = None
-    coverage: ThreadCoverage | None = None
-
-    def add(self, other: _ScheduleBatchResult) -> None:
-        self.runs += other.runs
-        self.trivial += other.trivial
-        self.broken += other.broken
-        self.disconnected += other.disconnected
-        self.digests |= other.digests
-        self.faults += other.faults
-        self.omissions.update(other.omissions)  # it keeps those without a count
-        self.functions |= other.functions
-        self.libraries |= other.libraries
-        self.escape = self.escape or other.escape
 
 
 @dataclass
@@ -203,13 +176,14 @@ class _ScheduleSearch:
     shared: Any
     preemptions: int | None = None
     preemptive: bool = True
+    skipped: int = 0
     patience: float = math.inf
     isolated: bool = False
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
         self.limit = min(self.time_limit, 120)
-        self.tally = _ScheduleBatchResult()
+        self.tally = RunTally()
         self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
         self.spin = math.inf
@@ -299,7 +273,7 @@ class _ScheduleSearch:
         is_overdue = found.is_overdue and found.ending is not None
         return (is_late or is_overdue) and self.max_delay is None
 
-    def _count(self, tally: _ScheduleBatchResult, found: ScheduledRun) -> None:
+    def _count(self, tally: RunTally, found: ScheduledRun) -> None:
         tally.runs += 1
         tally.broken += found.shape.servers.is_struck
         tally.disconnected += found.is_disconnected
@@ -347,8 +321,8 @@ class _ScheduleSearch:
             text = "ended early, as a cancellation reached the main task"
             tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
 
-    def _batch(self, numbers: range) -> _ScheduleBatchResult:
-        tally = _ScheduleBatchResult()
+    def _batch(self, numbers: range) -> RunTally:
+        tally = RunTally()
         budget = self.max_delay or MAX_DELAY
         for number in numbers:
             schedule = replace(self.plain, seed=self.plain.seed + number)
@@ -395,22 +369,23 @@ class _ScheduleSearch:
 
     def _searched(self) -> Interleaving:
         first = self._plain_run()
-        self._count(self.tally, first)
+        if not self.skipped:
+            self._count(self.tally, first)
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
             return self._at_once(self._without_collision(first), first.ending)
         self.limit = max(min(self.time_limit / 2, _LONG_RUN), 2, 50 * first.seconds)
         if self.most > 1 and not self.deadline.is_over:
             self._try_reuse()
-        start = 1
-        failed = self._enumerated()
+        start = self.skipped or 1
+        failed = None if self.skipped else self._enumerated()
         while (failed := failed or self._next_failure(start)) is not None:
             failed = self._without_collision(failed)
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
             was_isolated = self.isolated
-            if (confirmed := self._confirmed(self._smallest(failed))) is not None:
+            if (confirmed := self._settled(failed)) is not None:
                 return self._ended(confirmed)
             if failed.schedule.stepwise and self.isolated and not was_isolated:
                 continue  # What earlier runs had left may have misled only the shrinking.
@@ -418,6 +393,20 @@ class _ScheduleSearch:
             failed = None
             self.tally.coverage = None
         return self._ended()
+
+    def _settled(self, failed: ScheduledRun) -> ScheduledRun | None:
+        """Shrink a failure and confirm it. An interrupt ends only the shrinking."""
+        self.shared[2] = 1
+        try:
+            return self._confirmed(self._smallest(failed))
+        except KeyboardInterrupt:
+            self.shared[1] = 0
+            self.tally.omissions[OmissionKind.UNSHRUNK_FAILURE.of()] = 0
+            confirmed = self._confirmed(failed)
+            self.shared[1] = 1
+            return confirmed
+        finally:
+            self.shared[2] = 0
 
     def _collision(self, suspect: ScheduledRun) -> ScheduledRun | None:
         """See `collision`. After one, all runs draw new random values."""
@@ -464,9 +453,7 @@ class _ScheduleSearch:
     def _try(self, trial: Trial) -> Any:
         return trial(self._run)
 
-    def _enumerate(
-        self, deadline: Deadline, most: float, worker: ForkedWorker
-    ) -> _ScheduleBatchResult:
+    def _enumerate(self, deadline: Deadline, most: float, worker: ForkedWorker) -> RunTally:
         def apart(trial: Trial) -> Any:
             gc.freeze()  # A collection in the child would copy the memory of the search.
             return self._apart(partial(self._try, trial), self.limit)
@@ -480,7 +467,7 @@ class _ScheduleSearch:
         def is_early() -> bool:
             return tally.runs < most / 2 and has_time()
 
-        tally = _ScheduleBatchResult()
+        tally = RunTally()
         shared = None if self.isolated else in_worker
         orders = AlternatingSearch(self.plain, self.preemptions, apart, shared, has_time)
         has_server = self.first.shape.servers.is_connected

@@ -14,7 +14,7 @@ import numpy as np
 from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.session_run import ReplayStopped
-from quorate.harness.replay import follow
+from quorate.harness.replay import follow_in
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import SourceSpan
 from quorate.traces.trace import Outcome, Trace
@@ -188,7 +188,7 @@ class MutantReplayCheck:
         return f"replay of {self.name}" if self._ended() != self._known else ""
 
     def _ended(self) -> tuple[Outcome, int]:
-        result = follow(self.trace, self.adapter(), ir=self.instance.ir, step_limit=STEP)
+        result = follow_in(self.instance, self.trace, self.adapter(), step_limit=STEP)
         return result.outcome, result.step
 
 

@@ -9,7 +9,8 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.objects import held_modules
-from quorate.checkers.code.conformance import campaign, larger
+from quorate.checkers.code.conformance import campaign
+from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.cli import plugin
 from quorate.language import Spec
 from quorate.support.errors import UsageError

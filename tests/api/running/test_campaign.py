@@ -11,8 +11,8 @@ from uuid import uuid4
 
 import pytest
 
-from quorate.checkers.code.conformance import larger
 from quorate.checkers.code.conformance.crashes.search import CrashTester
+from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.checkers.code.conformance.overlaps.search import OverlapTester
 from quorate.checkers.code.conformance.runner.lockstep import Runner
 from quorate.checkers.code.conformance.runner.timeouts import StopReason

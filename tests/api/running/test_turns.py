@@ -13,14 +13,19 @@ from pathlib import Path
 import pytest
 
 from quorate import api
-from quorate.checkers.code.conformance import larger, turns
+from quorate.checkers.code.conformance import turns
+from quorate.checkers.code.conformance.guards import stage as guard_stage
 from quorate.checkers.code.conformance.guards import tester as guards
 from quorate.checkers.code.conformance.guards.record import GuardCoverage
+from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.checkers.code.conformance.overlaps import search as running
 from quorate.checkers.code.conformance.runner.lockstep import Runner
 from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
+from quorate.checkers.code.conformance.sampling.states import GraphStates
+from quorate.checkers.code.interleaving import Interleaving
 from quorate.checkers.code.stages import progress_line
+from quorate.support import limits
 from quorate.support.limits import Deadline
 from quorate.tests.api.running.test_campaign import (
     CASHIER,
@@ -33,6 +38,7 @@ from quorate.tests.api.running.test_campaign import (
 )
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
+from quorate.tests.meta.repository import imports_of
 
 __all__ = ["intercepted_once"]
 
@@ -182,6 +188,86 @@ def test_no_stage_meets_a_lock_that_a_forbidden_step_has_kept(quorate, till, mon
     assert "guards" in found["stages"]
 
 
+@pytest.mark.parametrize("workers", [1, *when_deep(2)])
+def test_a_stage_that_its_deadline_has_cut_goes_on_to_the_same_end(
+    quorate, till, monkeypatch, workers
+):
+    taken = Counter()
+    take = turns.Turns.take
+
+    def briefly(self, task, turn):
+        taken[task] += 1
+        take(self, task, turn._replace(deadline=Deadline(4)) if taken[task] < 3 else turn)
+
+    till(RIGHT)
+    words = "--workers", workers, "--time-limit", 100_000
+    whole = conform(quorate, *words)
+    monkeypatch.setattr(turns.Turns, "take", briefly)
+    found = conform(quorate, *words)
+    assert max(taken.values()) > 2
+    assert late(found) == ([], [])
+    assert found["larger"]["runs"] == whole["larger"]["runs"]
+    for key in ("covered", "crash_points", "doubts"):
+        assert found[key] == whole[key]
+
+
+def test_a_campaign_that_is_cut_short_has_used_its_time(quorate, till, monkeypatch):
+    till(RIGHT)
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=7,crashes=3,schedules=5000,guard_steps=10")
+    clock = Deadline()
+    ends = []
+    search = running.OverlapTester.searched
+
+    def to_the_deadline(tester, states, schedules, seconds, **options):
+        """The time that passes in a worker is lost to the manual clock."""
+        found = search(tester, states, schedules, seconds, **options)
+        limits.time.advance(seconds * tester.share)
+        ends.append(clock.elapsed)
+        return found
+
+    monkeypatch.setattr(running.OverlapTester, "searched", to_the_deadline)
+    monkeypatch.setattr(running, "interleave", slow_runs)
+    found = conform(quorate, "--workers", 1, "--time-limit", 900)
+    assert late(found) == (["overlapping steps"], [])
+    assert ends[-1] > 890
+
+
+def slow_runs(*_, **__):
+    return Interleaving(schedules=1)
+
+
+@pytest.mark.parametrize(
+    ("store", "stage"),
+    [(FORGETS_AT_SECOND_BOOT, "larger"), (CASHIER, "crashes"), (RACING, "overlaps")],
+    ids=["larger", "crashes", "overlaps"],
+)
+def test_an_interrupt_keeps_the_failure_that_is_being_shrunk(
+    quorate, till, monkeypatch, store, stage
+):
+    interrupts = [KeyboardInterrupt]
+
+    def tell(_, detail=""):
+        if "shrinking" in detail and interrupts:
+            raise interrupts.pop()
+
+    till(store)
+    monkeypatch.setattr(GraphStates, "has_shortest_ways", False)
+    monkeypatch.setattr(turns.Turns, "tell", tell)
+    found = conform(quorate, *AMPLE, "--stages", stage)
+    assert (found["verdict"], found["stage"]) == ("diverged", stage)
+    assert found["reasons"] == ["interrupted"]
+
+
+def test_no_stage_imports_another():
+    folder = Path(turns.__file__).parent
+    for stage in STAGES:
+        others = tuple(f"{turns.__package__}.{other}." for other in STAGES if other != stage)
+        files = list((folder / stage).rglob("*.py"))
+        targets = {found.target for file in files for found in imports_of(folder.parents[2], file)}
+        assert f"{turns.__package__}.campaign_work" in targets
+        assert not [target for target in targets if f"{target}.".startswith(others)]
+
+
 def late(found):
     return said(found, "cut_short"), said(found, "untested_work")
 
@@ -245,7 +331,9 @@ def test_a_search_in_fewer_runs_of_larger_instances_is_late(quorate, till, then_
 def test_a_stage_that_had_time_for_one_instance_is_not_untested(quorate, monkeypatch):
     results = iter([GuardCoverage(steps=9), GuardCoverage(is_late=True)])
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
-    monkeypatch.setattr(guards, "check_guards", lambda *_: next(results))
+    monkeypatch.setattr(
+        guard_stage, "check_guards", lambda *_: next(results, GuardCoverage(is_late=True))
+    )
     put("clearing", "many")
     assert late(conform(quorate)) == (["guards"], [])
 

@@ -31,7 +31,7 @@ from quorate.traces.trace import Outcome, Trace, setting_text
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import DivergenceGroup, campaign_meta
 from ..runner.runs import SpecRun
-from ..runner.workers import together
+from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
@@ -80,7 +80,8 @@ class LargerRuns:
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
     5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
-    7. Runs that have paused can `resume` with a new deadline. Its result includes this one.
+    7. Runs of which only a `fraction` is done can `resume` with a new deadline. Its result
+       includes this one.
     """
 
     runs: int = 0
@@ -96,6 +97,7 @@ class LargerRuns:
     agreed: tuple[AgreedRuns, ...] = ()
     keys: int = 0
     resume: Callable[[Deadline], LargerRuns] | None = None
+    fraction: float = 0.0
 
 
 class _Paused(Exception):
@@ -119,6 +121,7 @@ def run_larger(
     threshold: int = 0,
     plan: CampaignPlan = IN_MEMORY,
     pause: Deadline = NO_DEADLINE,
+    compared: ComparedVariableCounts | None = None,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
 
@@ -126,7 +129,7 @@ def run_larger(
     for what is slow. The spec is judged by its invariants and step properties among `properties`
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
-    After the `pause`, no further size is begun.
+    After the `pause`, no further size is begun. The runs add to what was `compared` before.
     """
     sizes = InstanceSizes(lambda given: _watched(make(given)), parameters, threshold)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
@@ -144,13 +147,16 @@ def run_larger(
         budget=_SHRINKING // min(cost, 10),
         properties=properties,
         model=model,
+        workers=workers,
+        progress=progress,
+        counts=RunCounts(compared=compared or ComparedVariableCounts()),
         is_rationed=is_rationed,
     )
     if isinstance(adapter, KeyedAdapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
         search.key_plans = plans[usual::2] or plans
-    return search.result(workers, lambda steps: progress(counted(steps, "step")), pause, deadline)
+    return search.result(deadline, pause)
 
 
 def _watched(instance: Instance) -> Instance:
@@ -196,49 +202,48 @@ class _Search:
     budget: int
     properties: Collection[str] | None
     model: str
+    workers: int
+    progress: Callable[[str], None]
+    counts: RunCounts
     key_plans: Sequence[RunPlan] = ()
     is_rationed: bool = False
     """True if steps are so slow that each size gets only its best runs, and a part of the time."""
 
     def __post_init__(self) -> None:
-        self._counts = RunCounts()
         self._driven = list[Size]()
         self._omissions: list[Omission] = []
-        self._keys = 0
-        self._is_cut_short = False
-        self._best: list[tuple[Size, _SizeResult]] = []
+        self._keys: KeyTester | None = None
+        self._most_keys = 0
+        self._best: dict[int, tuple[Size, _SizeResult]] = {}
         self._pause = NO_DEADLINE
-        self._first = 0  # of the sizes that are left
-        self._count = 0
-        self._can_share = True
-        self._ahead: dict[int, _SizeResult] = {}  # sizes that workers had done before a pause
+        self._shrinking = self.code.deadline.remaining / 2  # seconds, however short a turn is
+        self._count = len(self.sizes.chosen())
+        self._left = list(range(self._count))  # the sizes for this turn
+        self._taken: dict[int, int] = {}  # the runs of each size that time has cut short
+        self._ahead: dict[int, _SizeResult] = {}  # sizes that workers have done out of order
 
-    def result(
-        self, workers: int, tell: Callable[[int], None], pause: Deadline, deadline: Deadline
-    ) -> LargerRuns:
-        """Search, and sum up."""
+    def result(self, deadline: Deadline, pause: Deadline = NO_DEADLINE) -> LargerRuns:
+        """Search on, and sum up."""
         self._pause = pause
+        self._left = self._left or sorted(self._taken)
         self.code = replace(self.code, deadline=deadline)
-        with strict_awaiting(self.code.adapter):
-            return self._result(workers, tell)
-
-    def _result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
         finding = None
-        resume = None
         is_complete = False
-        done = self._counts
+        is_paused = False
+        omissions: list[Omission] = []
+        done = self.counts
         try:
-            finding = self._searched(workers, tell) or self._with_keys(tell)
-            is_complete = not self._is_cut_short
+            with strict_awaiting(self.code.adapter):
+                finding = self._searched() or self._with_keys()
+            is_complete = not self._taken
         except _Paused:
-            resume = partial(self.result, workers, tell, NO_DEADLINE)
+            is_paused = True
         except KeyboardInterrupt:
-            self._omissions.append(INTERRUPTION)
+            omissions.append(INTERRUPTION)
         except Limit.TIME.reached():
             made = f"{done.runs:,} of {counted(len(self.plans), 'run')}"
-            self._omissions.append(
-                OmissionKind.STOPPED.of(f"larger instances: only {made} in time")
-            )
+            omissions.append(OmissionKind.STOPPED.of(f"larger instances: only {made} in time"))
+        omissions += self._keys.doubts if self._keys else ()
         raised = dict.fromkeys(name for size in self._driven for name in size.raised)
         reached = {n: max(int(size.parameters[n]) for size in self._driven) for n in raised}
         return LargerRuns(
@@ -249,18 +254,19 @@ class _Search:
             actions=dict(done.actions),
             tears=done.tears,
             compared=done.compared,
-            omissions=tuple(dict.fromkeys(self._omissions)),
+            omissions=tuple(dict.fromkeys((*self._omissions, *omissions))),
             finding=finding,
             is_complete=is_complete,
-            agreed=() if finding or resume else tuple(self._agreed()),
-            keys=self._keys,
-            resume=resume,
+            agreed=() if finding or is_paused else tuple(self._agreed()),
+            keys=self._most_keys,
+            resume=None if is_complete else self.result,
+            fraction=1 - len({*self._left, *self._taken}) / self._count,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:
         """The kept runs of sizes that the code is made for. Under CPython, copies have no steps."""
         ceilings = self.sizes.ceilings.items()
-        for size, result in self._best:
+        for size, result in self._best.values():
             instance = self.sizes.fresh(size.parameters)
             runs = result.best
             if instance and all(int(size.parameters[name]) <= most for name, most in ceilings):
@@ -268,28 +274,32 @@ class _Search:
                 own = runs if instance.compiled else [followed(instance, run) for run in runs]
                 yield AgreedRuns(instance, own)
 
-    def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
+    def _tell(self, steps: int) -> None:
+        self.progress(counted(self.counts.steps + steps, "step"))
+
+    def _searched(self) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
-        self._count = self._count or len(self.sizes.chosen())
-        while self._first < self._count:
+        while self._left:
             sizes = self.sizes.chosen()
             if not any(size.raised for size in sizes) and not self.sizes.ceilings:
                 is_listed = self.sizes.example.declared_sizes() is not None
                 kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
                 self._omissions.append(kind.of())
-            workers = workers if self._can_share else 1
-            for size, result in self._results(sizes, self._first, workers, tell):
-                if workers > 1 and result.failure and not self._repeats(size, result.failure):
-                    self._can_share = False  # Their sessions share something, such as a file.
+            self._left = [at for at in self._left if at < len(sizes)]
+            for at, result in self._results(sizes):
+                size = sizes[at]
+                if self.workers > 1 and result.failure and not self._repeats(size, result.failure):
+                    self.workers = 1  # Their sessions share something, such as a file.
                     break
-                self._note(size, result)
+                self._note(at, size, result)
                 ceilings = dict(self.sizes.ceilings)
                 if result.failure and (finding := self._finding(size, result.failure)):
                     return finding
-                self._first += ceilings == self.sizes.ceilings
+                if ceilings == self.sizes.ceilings:
+                    self._left.remove(at)
         return None
 
-    def _with_keys(self, tell: Callable[[int], None]) -> LargerFinding | None:
+    def _with_keys(self) -> LargerFinding | None:
         """Take runs of several keys at once, in the first size or else in a small instance."""
         if not self.key_plans:
             return None
@@ -297,15 +307,16 @@ class _Search:
             raise _Paused
         size = self.sizes.chosen()[0]
         instance = self.sizes.fresh(size.parameters) or self.sizes.example
-        tester = KeyTester(instance, self.code)
-        try:
-            failure = tester.searched(self.key_plans, self.sizes.threshold, self._counts, tell)
-        finally:
-            self._omissions += tester.doubts
+        tester = self._keys = self._keys or KeyTester(instance, self.code)
+        tester.code = self.code
+        failure = tester.searched(self.key_plans, self.sizes.threshold, self.counts, self._tell)
+        self.key_plans = ()
         if failure is None:
-            self._keys = tester.most_keys
+            self._most_keys = tester.most_keys
             return None
-        failure = tester.shrunk(failure)
+        failure = tester.shrunk(failure, self.progress)
+        if tester.was_interrupted:
+            self._omissions.append(INTERRUPTION)
         if (small := self.sizes.fresh(size.small)) is not None:
             smaller = KeyTester(small, replace(self.code, deadline=NO_DEADLINE))
             if (again := smaller.like(failure)) is not None:
@@ -324,52 +335,61 @@ class _Search:
         instance = self.sizes.fresh(size.parameters)
         if failure.hangs or instance is None:
             return True
-        return self.code.failure(instance, size.parameters, [failure.run]) is not None
+        code = replace(self.code, deadline=NO_DEADLINE)
+        return code.failure(instance, size.parameters, [failure.run]) is not None
 
-    def _results(
-        self, sizes: Sequence[Size], first: int, workers: int, tell: Callable[[int], None]
-    ) -> Iterator[tuple[Size, _SizeResult]]:
-        """Yield the results of the sizes from the `first` on, up to one that fails."""
-        workers = min(workers, len(sizes) - first)
-        before = self._counts.steps
-        ahead = self._ahead
-        self._ahead = {}
+    def _results(self, sizes: Sequence[Size]) -> Iterator[tuple[int, _SizeResult]]:
+        """Yield the results of the sizes that are left, up to one that fails."""
+        left = [at for at in self._left if at not in self._ahead]
+        workers = min(self.workers, len(left))
 
-        def share(worker: int, tell: Callable[[int], None]) -> list[_SizeResult]:
-            found: list[_SizeResult] = []
+        def share(wire: WorkerChannel) -> dict[int, _SizeResult]:
+            return self._share(sizes, left[wire.number :: workers], wire.tell)
 
-            def counting(steps: int) -> None:
-                tell(steps + sum(result.counts.steps for result in found))
-
-            for at in range(first + worker, len(sizes), workers):
-                # One turn is enough for an instance that is no larger.
-                later = (later.parameters for later in sizes[at + 1 :])
-                is_left_out = not sizes[at].raised and sizes[at].parameters in later
-                plans = () if is_left_out else self._plans_of(at, sizes)
-                parts = len(sizes[at::workers]) + (_FOR_KEYS if self.key_plans else 0)
-                ration = Deadline(self.code.deadline.remaining / parts)
-                found.append(ahead.get(at) or self._tried(sizes[at], plans, counting, ration))
-                if found[-1].failure or found[-1].stopped or self._pause.is_over:
-                    break
-            return found
-
-        def told(steps: int) -> None:
-            tell(before + steps)
-
-        if workers == 1:
-            shares = [share(0, told)]
+        if workers > 1:
+            for own in together(share, workers, self._tell):
+                self._ahead |= own
         else:
-            shares = together(lambda wire: share(wire.number, wire.tell), workers, told)
-        results: dict[int, _SizeResult] = {}
-        for worker, own in enumerate(shares):
-            results.update(zip(range(first + worker, len(sizes), workers), own, strict=False))
-        for at in range(first, len(sizes)):
-            if at not in results:
-                self._ahead = results
-                raise _Paused
-            yield sizes[at], (result := results[at])
-            if result.failure:
+            self._ahead |= self._share(sizes, left, self._tell)
+        has_failure = any(result.failure for result in self._ahead.values())
+        stopped = {at: result.stopped for at, result in self._ahead.items() if result.stopped}
+        for at in stopped:
+            self._note(at, sizes[at], self._ahead.pop(at))
+        for at in sorted(self._ahead) if stopped else list(self._left):
+            if at not in self._ahead and has_failure:  # Another worker's failure must not wait.
+                self._pause = NO_DEADLINE
                 return
+            if at not in self._ahead:
+                raise _Paused
+            result = self._ahead.pop(at)
+            if result.failure:
+                self._ahead = {}
+            yield at, result
+            if result.failure:
+                break
+        if stopped:
+            raise stopped[min(stopped)]
+
+    def _share(
+        self, sizes: Sequence[Size], own: Sequence[int], tell: Callable[[int], None]
+    ) -> dict[int, _SizeResult]:
+        """Try some of the sizes in this process."""
+        found: dict[int, _SizeResult] = {}
+
+        def counting(steps: int) -> None:
+            tell(steps + sum(result.counts.steps for result in found.values()))
+
+        for at in own:
+            # One turn is enough for an instance that is no larger.
+            later = (later.parameters for later in sizes[at + 1 :])
+            is_left_out = not sizes[at].raised and sizes[at].parameters in later
+            plans = () if is_left_out else self._plans_of(at, sizes)
+            parts = len(own) - len(found) + (_FOR_KEYS if self.key_plans else 0)
+            ration = Deadline(self.code.deadline.remaining / parts)
+            found[at] = self._tried(sizes[at], plans, self._taken.get(at, 0), counting, ration)
+            if found[at].failure or found[at].stopped or self._pause.is_over:
+                break
+        return found
 
     def _plans_of(self, at: int, sizes: Sequence[Size]) -> Sequence[RunPlan]:
         """The usual sizes divide the plans. A further one is for one parameter, and gets fewer.
@@ -389,9 +409,14 @@ class _Search:
         return instance is None or (self.sizes.example.compiled and _is_wide(instance))
 
     def _tried(
-        self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None], ration: Deadline
+        self,
+        size: Size,
+        plans: Sequence[RunPlan],
+        taken: int,
+        tell: Callable[[int], None],
+        ration: Deadline,
     ) -> _SizeResult:
-        """Draw the runs of one size, and drive the code along them."""
+        """Draw the runs of one size, and drive the code along those that are not yet `taken`."""
         result = _SizeResult()
         if not plans:
             return result
@@ -402,15 +427,16 @@ class _Search:
         try:
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
-            driven: Iterable[SpecRun] = runs
+            driven: Iterable[SpecRun] = runs[taken:]
             if self.is_rationed:
                 runs = list(_first_steps(runs, _RATION))
-                driven = chain(runs[:1], takewhile(lambda _: not ration.is_over, runs[1:]))
+                later = takewhile(lambda _: not ration.is_over, runs[taken + 1 :])
+                driven = chain(runs[taken : taken + 1], later)
             counts = result.counts
             result.failure = self.code.failure(instance, size.parameters, driven, counts, tell)
             if self.is_rationed:
-                result.is_cut_short = counts.runs < len(runs) and not result.failure
-                del runs[counts.runs :]
+                result.is_cut_short = taken + counts.runs < len(runs) and not result.failure
+                del runs[taken + counts.runs :]
             if size.is_reused and size.raised and self.code.adapter.control is Control.SCHEDULED:
                 result.best = runs[: _KEPT // size.length]
                 result.capacities = instance.capacities
@@ -444,17 +470,20 @@ class _Search:
         drawer = RunDrawer(stepper, length, self.code.deadline)
         return drawer.runs(plans, candidates), drawer.failing
 
-    def _note(self, size: Size, result: _SizeResult) -> None:
-        """Add the result of a size. Raises LimitReached and KeyboardInterrupt."""
-        self._counts.add(result.counts)
-        self._is_cut_short |= result.is_cut_short
-        if result.counts.runs and not result.failure:
+    def _note(self, at: int, size: Size, result: _SizeResult) -> None:
+        """Add the result of a size."""
+        self.counts.add(result.counts)
+        taken = self._taken.pop(at, 0) + result.counts.runs
+        if result.is_cut_short or result.stopped:
+            self._taken[at] = taken
+        if taken and not result.failure:
             self._driven.append(size)
-            self._best += [(size, result)] if result.best else []
+            if result.best:
+                self._best[at] = size, result
         if result.too_large:
             self._omissions.append(OmissionKind.TOO_LARGE.of(_options(size), result.too_large))
-        if result.stopped is not None:
-            raise result.stopped
+        if result.stopped is KeyboardInterrupt:
+            self._omissions.append(INTERRUPTION)
         is_known = any(
             omission.kind is OmissionKind.LARGER_SPEC_FAILS for omission in self._omissions
         )
@@ -486,8 +515,9 @@ class _Search:
             code=code,
             size=size,
             failure=failure,
-            budget=self.budget,
-            deadline=self.code.deadline,
+            budget=0 if INTERRUPTION in self._omissions else self.budget,
+            deadline=Deadline(max(self.code.deadline.remaining, self._shrinking)),
+            progress=self.progress,
         )
         # On the scheduled loop, a step that is not steered has no result only if it waits for ever.
         waits = code.adapter.control is Control.SCHEDULED and not shrunk.instance.processes
@@ -495,11 +525,21 @@ class _Search:
             reason = failure.divergence.reason
             self._omissions.append(OmissionKind.UNDECIDED_RUN.of(_options(size), reason))
             return None
+        try:
+            return self._judged(shrunk)
+        except KeyboardInterrupt:
+            self._omissions.append(INTERRUPTION)
+            shrunk.deadline = Deadline(0)
+            if finding := self._judged(shrunk):
+                return finding
+            raise
+
+    def _judged(self, shrunk: FailureShrinker) -> LargerFinding | None:
         shrunk.shrink()
         instance = shrunk.instance
         size = shrunk.size
         failure = shrunk.failure
-        if self.sizes.has_losses(size.parameters) and rests_on_loss(shrunk, self._counts.compared):
+        if self.sizes.has_losses(size.parameters) and rests_on_loss(shrunk, self.counts.compared):
             self._omissions.append(_untried_losses(failure))
             return None
         if (name := fixed_parameter(shrunk, self.plans)) is not None:
@@ -514,7 +554,7 @@ class _Search:
         if difference := with_capacity(instance, lambda: _difference(instance, failure.run)):
             self._omissions.append(OmissionKind.UNCONFIRMED.of(_options(size), difference))
             return None
-        if self.code.deadline.is_over:
+        if shrunk.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
         return LargerFinding(instance, _group(instance, size, failure))
 

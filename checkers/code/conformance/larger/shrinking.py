@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -20,6 +20,7 @@ from quorate.support.limits import Deadline
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import differences
 
+from ...stages import shrinking
 from ..runner.runs import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
@@ -144,6 +145,7 @@ class FailureShrinker:
     failure: RunFailure
     budget: int
     deadline: Deadline
+    progress: Callable[[str], None] = lambda _: None
     _tried: set[object] = field(default_factory=set)
 
     @property
@@ -200,9 +202,10 @@ class FailureShrinker:
         attempt = tuple(size.parameters.values()), run.labels, run.states[-1]
         if attempt in self._tried:
             return False
+        self.progress(shrinking(len(last.run.labels)))
+        found = self.code.failure(instance, size.parameters, [run])
         self._tried.add(attempt)
         self.budget -= 1
-        found = self.code.failure(instance, size.parameters, [run])
         if found is not None and found.hangs:
             self.budget = 0
         if found is None or found.key != last.key:

@@ -10,7 +10,7 @@ from itertools import chain, islice, repeat
 from random import Random
 from typing import Any, Literal, TypeVar
 
-from quorate.harness.assumptions import Assumptions, is_trusted
+from quorate.harness.assumptions import is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
@@ -32,20 +32,19 @@ from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..probes.probes import StepMoment, projected
-from ..probes.probing import StepProber, awaits_of, is_gated
+from ..probes.probing import StepProber, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
-from ..runner.runs import SpecRun
 from ..runner.scheduled import ADAPTER, CaseRunner
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from ..sampling.sampler import OverlapSampler
-from ..sampling.states import RunStates, SampledStates, sampled, spread, steered_actions
+from ..sampling.states import SampledStates, sampled, spread
+from ..totals import total_schedules
 from .lanes import DELAY, LaneRun
 
 T = TypeVar("T")
 
 _FEW = 20  # random runs on a real server, beyond as many as were aimed
-_BEGINNING = 10  # steps of a run in which cases begin, if rationed: each trial repeats them
 
 
 @dataclass(frozen=True)
@@ -111,10 +110,10 @@ class OverlapTester(CaseRunner):
             if found.failure is None:
                 text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
                 found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
-        elif self.has_paused:
+        elif self.has_paused or self.was_interrupted:
             found = Interleaving()
         else:
-            self.share = 1.0  # Runs under random delays cannot be resumed.
+            self.share = 1.0  # The last runs are not worth a pause.
             found = self._at_random(search, sampler, schedules - aimed)
         omissions = found.omissions
         has_failed_alone = any(
@@ -135,15 +134,6 @@ class OverlapTester(CaseRunner):
         coverage = self._coverage(found, search.ran, search.left_out)
         doubts = *coverage.doubts, *filter(None, search.early.values())
         return replace(coverage, doubts=doubts), self._group(found)
-
-    def states_along(
-        self, runs: Sequence[SpecRun], seed: int, workers: int, deadline: Deadline
-    ) -> RunStates:
-        """Take the code along runs, and sample their states by the awaits of the next step."""
-        if self.plan.is_rationed:
-            runs = [run.until(_BEGINNING) for run in runs]
-        awaits = self._each(self._awaits, runs, workers, deadline)
-        return RunStates(self.instance, runs, awaits, seed, Assumptions.of(self.adapter))
 
     def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
         """True if a case fails in a restart of a node that never refuses or delays a step.
@@ -280,12 +270,16 @@ class OverlapTester(CaseRunner):
         found: Iterable[tuple[OverlapCase | _Skipped, bool]],
     ) -> list[OverlapCase]:
         """Note the cases that have run, and return those that have failed."""
-        results = zip(aimed, found, strict=False)
+        results = list(zip(aimed, found, strict=False))
+        if search.is_late or self.was_interrupted:  # An earlier turn may have aimed at others.
+            results = [
+                (case, x) for (work, case), x in self.finished.items() if work == self._judged
+            ]
         judged = [
             (case and case.at(original), has_failed) for original, (case, has_failed) in results
         ]
         search.ran += [case for case, _ in judged if case]
-        search.leave_out(aimed, (case for case, _ in judged))
+        search.leave_out((case for case, _ in results), (case for case, _ in judged))
         return [case for case, has_failed in judged if case and has_failed]
 
     def _at_random(
@@ -312,17 +306,7 @@ class OverlapTester(CaseRunner):
         """Run the cases under random delays. One that fails without overlap too is no race."""
         while self.cases:
             runs = min(most, 200 * len(self.cases))
-            left = max(search.deadline.remaining, 1)
-            found = interleave(
-                self.overlap,
-                schedules=runs,
-                time_limit=left,
-                max_delay=DELAY,
-                fixed_clocks=True,
-                preemptive=self._threaded,
-                progress=self.tell,
-                **search.options,
-            )
+            found = self._delayed_runs(search, runs)
             case = found.failure and self._case_of(found.failure.schedule)
             if not case:
                 search.is_late |= search.deadline.is_over and found.schedules < runs
@@ -333,6 +317,28 @@ class OverlapTester(CaseRunner):
                 search.leave_out((x for x in self.cases if x.actions == case.actions), repeat(why))
             self.cases = [other for other in self.cases if other.actions != case.actions]
         return Interleaving()
+
+    def _delayed_runs(self, search: _OverlapSearch, runs: int) -> Interleaving:
+        """Take so many runs in all. Those that an earlier turn took with these cases count."""
+        earlier = self._delayed.get(tuple(self.cases), Interleaving())
+        if earlier.schedules >= runs:
+            return earlier
+        found = interleave(
+            self.overlap,
+            schedules=runs,
+            skipped=earlier.schedules,
+            time_limit=max(search.deadline.remaining, 1),
+            max_delay=DELAY,
+            fixed_clocks=True,
+            preemptive=self._threaded,
+            progress=self.tell,
+            **search.options,
+        )
+        found = total_schedules([earlier, found])
+        if found.failure is None and found.obstacle is None:
+            lasting = (x for x in found.omissions if x.kind is not OmissionKind.CUT_RUNS)
+            self._delayed[tuple(self.cases)] = replace(found, omissions=tuple(lasting))
+        return found
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """A step that the adapter now keeps from a node that is starting is no failure."""
@@ -440,20 +446,6 @@ class OverlapTester(CaseRunner):
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
 
     # -- in the workers ----------------------------------------------------------------------------
-
-    def _awaits(self, run: SpecRun) -> list[frozenset[Hashable]]:
-        """The awaits of each step of a run, up to the first step of a process."""
-        found = list[frozenset[Hashable]]()
-        steered = steered_actions(self.instance)
-
-        async def probe(driver: SessionDriver) -> None:
-            for step in self._paths.steps(*run):
-                if step.label.action in steered:
-                    return
-                found.append(await awaits_of(driver, step))
-
-        self._ran(OverlapCase(run.states[:1], (), ()), probe)
-        return found
 
     async def _moments(self, case: OverlapCase, driver: SessionDriver) -> list[StepMoment]:
         """Take the first step, and return its moments."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import mmap
+import multiprocessing
 import pickle
 import sys
 import traceback
@@ -51,6 +52,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import INTERRUPTION
 from quorate.support.plurals import counted
 from quorate.support.processes import ProcessPool
 from quorate.support.shrinking import shrink
@@ -65,6 +67,7 @@ from ...interleaving.running import run
 from ...interleaving.search import run_silenced
 from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
+from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_meta
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
@@ -126,8 +129,6 @@ class CaseRunner(ABC):
     cases: list[OverlapCase] = field(default_factory=list)
     plan: CampaignPlan = field(default=IN_MEMORY, kw_only=True)
     tell: Callable[[str], None] = field(default=lambda _: None, kw_only=True)
-    share: float = field(default=1.0, kw_only=True)
-    """The fraction of its time after which a search pauses. Begun again, it repeats no run."""
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
@@ -138,19 +139,27 @@ class CaseRunner(ABC):
         )
         self._deadline = NO_DEADLINE
         self._on_way: Callable[[SessionDriver, OverlappingStep], None] | None = None
+        self.share = 1.0
         self.has_paused = False
-        self._finished: list[tuple[Hashable, Any]] = []
-        self._recalled: dict[Hashable, Any] = {}
+        self.was_interrupted = False
+        """True if a search is to pause at once, and to shrink nothing."""
+        self.finished: dict[tuple[Hashable, Any], Any] = {}
+        """The result for each function and item, so that a search that begins anew repeats none."""
+        self._failed = mmap.mmap(-1, 1)  # a flag that workers share
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
         self._keeps_power = not loses_power(adapter)
 
-    def resume(self) -> None:
-        """Let the next search take all its time, and use the results of the one that has paused."""
-        self.share = 1.0
+    @property
+    def has_failed_run(self) -> bool:
+        """True if some run has ended early, which may be a finding."""
+        return bool(self._failed[0])
+
+    def resume(self, share: float = 1.0) -> None:
+        """Let the next search pause after a share of its time."""
+        self.share = share
         self.has_paused = False
-        self._recalled = dict(self._finished)
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
@@ -229,6 +238,8 @@ class CaseRunner(ABC):
             preemptive=self._threaded,
         ).ending
         gc.collect(0)
+        if ending is not None:
+            self._failed[0] = True
         _raise_if_ours(ending)
         return next(iter(found), None), ending
 
@@ -239,15 +250,18 @@ class CaseRunner(ABC):
         workers: int,
         deadline: Deadline,
         is_last: Callable[[R], bool] = lambda _: False,
+        status: Callable[[], str] | None = None,
     ) -> list[R]:
         """Work on items in other processes, while there is time, and at least on one in each.
 
-        The results end with the first that `is_last`.
+        The results end with the first that `is_last`. An interrupt waits for the items under way
+        if a run has failed, so that their results are not lost.
         """
         marks = mmap.mmap(-1, len(items) + 1)  # one for each item
         pause = Deadline(deadline.remaining * self.share) if self.share < 1 else deadline
         keys = [(work, item) for item in items]
-        recalled = self._recalled if deadline is not NO_DEADLINE else {}
+        stopped = mmap.mmap(-1, 1)
+        recalled = self.finished if deadline is not NO_DEADLINE else {}
 
         def results(first: int) -> Iterator[R]:
             has_worked = False
@@ -256,7 +270,7 @@ class CaseRunner(ABC):
                     return
                 if recalled and keys[at] in recalled:
                     result = recalled[keys[at]]
-                elif has_worked and pause.is_over:
+                elif stopped[0] or (has_worked and (pause.is_over or self.was_interrupted)):
                     return
                 else:
                     result = work(items[at])
@@ -265,7 +279,13 @@ class CaseRunner(ABC):
                 marks[at : at + 1] = _LAST if is_last(result) else _DONE
 
         def tell() -> None:
-            self.tell(f"{marks[:].count(_DONE):,} of {counted(len(items), 'case')}")
+            done = marks[:].count(_DONE)
+            self.tell(status() if status else f"{done:,} of {counted(len(items), 'case')}")
+
+        def stop() -> None:
+            if stopped[0] or deadline is NO_DEADLINE or not self.has_failed_run:
+                raise KeyboardInterrupt
+            stopped[0] = True
 
         def share(first: int) -> list[R]:
             self._deadline = deadline
@@ -280,34 +300,44 @@ class CaseRunner(ABC):
 
         number_newer_classes()
         latest = Deadline(max(deadline.remaining, 0) + 12 * _RUN)
-        pool = ProcessPool(workers, ordered=True, deadline=latest, on_wait=tell)
+        pool = ProcessPool(workers, ordered=True, deadline=latest, on_wait=tell, on_interrupt=stop)
         tasks = range(min(workers, len(items)))
         shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
         wanted = marks.find(_LAST) + 1 or len(items)
         places = (divmod(at, workers) for at in range(wanted))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
         found = [shares[worker][at] for at, worker in done]
-        if self.share < 1 and deadline is not NO_DEADLINE:
+        if self.share < 1 or self.was_interrupted:
             self.has_paused |= len(found) < wanted
-            for first, own in enumerate(shares):
-                self._finished += zip(keys[first:wanted:workers], own, strict=False)
+        for first, own in enumerate(shares if deadline is not NO_DEADLINE else ()):
+            self.finished.update(zip(keys[first:wanted:workers], own, strict=False))
+        if stopped[0]:
+            raise KeyboardInterrupt
         return found
 
     def _shortened(self, case: OverlapCase, fails: Callable[[OverlapCase], bool]) -> OverlapCase:
         """Leave out steps on the way to a case, for as long as it fails."""
+        if self.was_interrupted:
+            return case
         attempts = count()
+        steps = multiprocessing.RawValue("q", len(case.labels))
 
         def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
+            steps.value = len(labels)
             moved = self._paths.after(case, labels)
             return moved.labels if moved and next(attempts) < _SHRINKING and fails(moved) else None
 
-        (labels,) = self._each(partial(shrink, tried=tried), [case.labels], 1, NO_DEADLINE)
+        def status() -> str:
+            return shrinking(steps.value + len(case.steps))
+
+        work = partial(shrink, tried=tried)
+        (labels,) = self._each(work, [case.labels], 1, NO_DEADLINE, status=status)
         return self._paths.after(case, labels) or case
 
     def _shown_again(self, case: OverlapCase) -> Interleaving:
         """Run a case that has failed without delays once more, for its table."""
         self.cases = [case]
-        return interleave(
+        found = interleave(
             self.overlap,
             schedules=1,
             time_limit=_RUN,
@@ -315,6 +345,9 @@ class CaseRunner(ABC):
             fixed_clocks=True,
             preemptive=self._threaded,
         )
+        if INTERRUPTION in found.omissions:
+            raise KeyboardInterrupt
+        return found
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the case that a trace has saved. Raises ValueError if that is damaged."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -66,11 +67,17 @@ class DivergenceCollector:
         found: dict[_DivergenceKey, list[WalkFailure]] = {}
         for failure in failures:
             found.setdefault(self._key(failure), []).append(failure)
-        groups = []
-        for key, alike in found.items():
-            nearest = min(alike, key=lambda failure: int(far[self._position(failure)]))
-            shown = self._shortened(nearest, key, tree)
-            groups.append(DivergenceGroup(self.divergence(shown), len(alike), self._trace(shown)))
+        shown = {
+            key: min(alike, key=lambda failure: int(far[self._position(failure)]))
+            for key, alike in found.items()
+        }
+        with suppress(KeyboardInterrupt):  # The failures stand, however long their runs are.
+            for key, nearest in shown.items():
+                shown[key] = self._shortened(nearest, key, tree)
+        groups = [
+            DivergenceGroup(self.divergence(failure), len(found[key]), self._trace(failure))
+            for key, failure in shown.items()
+        ]
         return tuple(sorted(groups, key=lambda group: (group.first.is_untried, len(group.trace))))
 
     def _position(self, failure: WalkFailure) -> int:

@@ -7,7 +7,7 @@ import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import chain, islice
+from itertools import chain, islice, takewhile
 
 import numpy as np
 
@@ -27,7 +27,7 @@ from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
-from ...stages import CampaignStage
+from ...stages import CampaignStage, shrinking
 from ..graph import SpecGraph
 from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
@@ -40,6 +40,7 @@ from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 
 _STUCK = 3  # hanging calls after which the check gives up
+_REPEATED = 5000  # moves among which the steps to repeat are chosen
 _FEW = 50  # moves that are not worth a process
 
 
@@ -253,9 +254,28 @@ class TransitionTester:
         )
 
     def _again(self, walk: PlannedWalk) -> Sequence[WalkFailure]:
-        """Repeat a walk in a new session, ignoring earlier results, and return its failures."""
-        nothing = WalkResults.empty(self.moves.number)
-        return self._driven([walk], lambda _: None, nothing)[0].failures
+        """Repeat a walk in a new session, and return its failures. Raises KeyboardInterrupt."""
+        self.options.progress(shrinking(len(walk.moves)))
+        done, ended = self._driven([walk], lambda _: None, WalkResults.empty(self.moves.number))
+        if ended is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        return done.failures
+
+    def still_agrees(self, deadline: Deadline) -> bool:
+        """Take each step that has agreed once more, in some state. Return True if all agree."""
+        agreed = self.done.covered | (not self._is_wanted)
+        tree = ShortestPathTree.of(self.moves, agreed, self.moves.initial)
+        moves = np.flatnonzero(agreed & tree.reached()[self.moves.source])[:_REPEATED].tolist()
+        firsts = {self.spec.label(move): move for move in reversed(moves)}
+        wanted = np.isin(np.arange(self.moves.number), list(firsts.values()))
+        done = WalkResults.empty(self.moves.number)
+        runs = takewhile(
+            lambda _: not (done.failures or deadline.is_over), plan_walks(tree, wanted)
+        )
+        walks = (PlannedWalk(int(self.moves.source[run[0]]), run, waits=False) for run in runs)
+        if self._driven(walks, lambda _: None, done)[1] is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        return not done.failures
 
     # -- the result --------------------------------------------------------------------------------
 
@@ -278,7 +298,8 @@ class TransitionTester:
         )
         own = _not_of_code(graph.instance) - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
-        findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
+        budget = 0 if self.ended is StopReason.INTERRUPTED else done.steps
+        findings = DivergenceCollector(self.spec, self.parameters, self._again, budget)
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
         if isinstance(ir, SpecOutline) and ir.semantics.machine.action_constraint:
             constraint.append("what follows steps outside the action constraint")

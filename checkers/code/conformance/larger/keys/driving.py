@@ -59,6 +59,7 @@ class KeyDriver:
     def __init__(self, runner: Runner, judge: KeyJudge, done: RunCounts) -> None:
         self.runner = runner
         self.done = done
+        self.finished = 0  # walks
         self.failure: KeyedFailure | None = None
         self.taken: list[tuple[int, Label]] = []
         self.dropped: Counter[str] = Counter()
@@ -85,6 +86,7 @@ class KeyDriver:
             self.done.runs += is_judged and not runner.given_up
             if self.failure or runner.given_up:
                 break
+            self.finished += 1
 
     def _steps(self, walk: KeyedWalk) -> Iterator[KeyedStep]:
         judge = self._judge

@@ -9,6 +9,7 @@ from functools import partial
 from itertools import cycle
 from operator import eq
 
+from quorate.checkers.code.stages import shrinking
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult, omitting
@@ -43,13 +44,14 @@ _SHRINKING = 60_000  # views of a key that a failure may cost
 class KeyTester:
     """Tests the code of a `KeyedAdapter` in an instance. Raises UsageError for a wrong adapter.
 
-    `searched` sets `most_keys` and `doubts`.
+    `searched` sets `most_keys` and `doubts`, and `shrunk` sets `was_interrupted`.
     """
 
     instance: Instance
     code: CodeUnderTest
     most_keys: int = 0
     doubts: tuple[Omission, ...] = ()
+    was_interrupted: bool = False
 
     def __post_init__(self) -> None:
         """Check the adapter's declaration."""
@@ -64,13 +66,14 @@ class KeyTester:
         if self.instance.processes and self.code.adapter.control is Control.SCHEDULED:
             raise UsageError("`shared_steps` needs a spec without a `@process`")
         self._judge = KeyJudge(self.instance, self.code.adapter, names)
+        self._drive: KeyDriver | None = None
 
     def searched(
         self, plans: Sequence[RunPlan], threshold: int, done: RunCounts, tell: Callable[[int], None]
     ) -> KeyedFailure | None:
         """Take a run with few keys for each plan, and some with more keys than a `threshold`.
 
-        Raises LimitReached and KeyboardInterrupt.
+        A further call goes on where this one stops. Raises LimitReached and KeyboardInterrupt.
         """
         counts = cycle(range(2, FEW_KEYS + 1))
         walks = [self._walk(plan, next(counts), _FEW_STEPS) for plan in plans]
@@ -80,9 +83,11 @@ class KeyTester:
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
         self.most_keys = max(walk.keys for walk in walks)
-        drive = KeyDriver(self.code.runner(self.instance), self._judge, done)
+        runner = self.code.runner(self.instance)
+        drive = self._drive = self._drive or KeyDriver(runner, self._judge, done)
+        drive.runner = runner
         try:
-            is_stuck = self.code.gets_stuck(drive, walks, tell)
+            is_stuck = self.code.gets_stuck(drive, walks[drive.finished :], tell)
         finally:
             self.doubts = tuple(drive.doubts())
         return drive.stuck() if is_stuck else drive.failure
@@ -98,7 +103,7 @@ class KeyTester:
         found = None if failure.hangs else self.repeated(start, failure.steps).failure
         return found if found and _likeness(found) == _likeness(failure) else None
 
-    def shrunk(self, failure: KeyedFailure) -> KeyedFailure:
+    def shrunk(self, failure: KeyedFailure, progress: Callable[[str], None]) -> KeyedFailure:
         """Leave out steps, and then the keys that have none, while the last step fails alike."""
         code = replace(self.code, deadline=NO_DEADLINE)
         budget = 0 if failure.hangs else _SHRINKING
@@ -107,6 +112,7 @@ class KeyTester:
             nonlocal failure, budget
             if budget <= 0 or self.code.deadline.is_over:
                 return None
+            progress(shrinking(len(failure.steps.steps)))
             keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
             budget -= keys * (len(steps) + 1)
             walk = given_steps(failure.run.states[0], keys, steps)
@@ -118,7 +124,10 @@ class KeyTester:
             failure = found
             return found.steps.steps
 
-        shrink(failure.steps.steps, tried)
+        try:
+            shrink(failure.steps.steps, tried)
+        except KeyboardInterrupt:
+            self.was_interrupted = True
         used = sorted({failure.steps.failing, *(key for key, _ in failure.steps.steps)})
         budget = 0 if failure.hangs else 1
         tried([(used.index(key), label) for key, label in failure.steps.steps])

@@ -1,0 +1,140 @@
+"""The turns of the stage `crashes`, and its part of the result."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any, Self
+
+from quorate.harness.adapter import CancellableAdapter, loses_answers
+from quorate.language.ir.nodes import Kind
+from quorate.support.omissions import BaseKind, Omission, OmissionKind
+
+from ...stages import CampaignStage
+from ..campaign_plan import Part
+from ..campaign_work import (
+    CampaignWork,
+    StartStates,
+    with_omissions,
+)
+from ..case_search import CaseSearch
+from ..result import Conformance, CrashCoverage
+from ..sampling.states import SampledStates
+from .lost_answers import LostAnswers, LostAnswerTester
+from .search import CrashTester
+
+
+class CrashSearch(CaseSearch[CrashTester]):
+    """Crashes and cancellations inside the steps of one instance."""
+
+    tester_class = CrashTester
+    coverage = CrashCoverage()
+
+    @classmethod
+    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
+        """See `Search`."""
+        cancels = isinstance(work.adapter, CancellableAdapter) and work.adapter.cancellable
+        every = super().starts(work, part)
+        return [start for start in every if part.is_in_larger or cancels or _has_crashes(start)]
+
+    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
+        """A later turn can take a finding back, if further cases show it to be harmless."""
+        found, group = self.tester.searched(states, self.amount, seconds, **options)
+        self.coverage = found
+        self.omissions = found.omissions
+        self.finding = self.found(CampaignStage.CRASHES, group)
+        self.tested = max(found.crashes, found.cancellations)
+        self.is_done = all(x.kind is not OmissionKind.STOPPED for x in found.omissions)
+
+    @classmethod
+    def summed(
+        cls, work: CampaignWork, searches: Sequence[Self], result: Conformance
+    ) -> Conformance:
+        """See `Search`."""
+        every = [search.coverage for search in searches]
+        return replace(
+            with_omissions(result, [*_unmet(every), *_limits(work, every)]),
+            tears=result.tears + sum(found.crashes for found in every),
+            cancellations=sum(found.cancellations for found in every),
+            crash_points=dict(sum((Counter(found.points) for found in every), Counter[str]())),
+        )
+
+
+class LostAnswerSearch(CaseSearch[LostAnswerTester]):
+    """Lost answers to the commits in one instance."""
+
+    tester_class = LostAnswerTester
+
+    @classmethod
+    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
+        """See `Search`."""
+        return super().starts(work, part) if loses_answers(work.adapter) else ()
+
+    @property
+    def spent(self) -> int:
+        """The amount counts steps, whether they commit or not."""
+        return self.amount
+
+    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
+        """Without the stage `transitions`, only these runs show if the code has a server."""
+        found, group = self.tester.searched(states, 1 + self.amount, seconds, **options)
+        self.work.revise_plan()
+        if not (self.work.plan.can_lose_answers or self.tester.has_paused):
+            found = LostAnswers()
+            self.is_cut_short = False
+        self.omissions = found.omissions
+        self.finding = self.found(CampaignStage.CRASHES, group)
+        self.tested = found.count
+        self.is_done = group is not None or not found.is_late
+
+    @classmethod
+    def summed(
+        cls, work: CampaignWork, searches: Sequence[Self], result: Conformance
+    ) -> Conformance:
+        """See `Search`."""
+        omissions = [omission for search in searches for omission in search.omissions]
+        if not loses_answers(work.adapter):
+            why = "the adapter has `lost_answers = False`"
+            omissions.append(OmissionKind.NO_LOST_ANSWER.of(why))
+        count = sum(search.tested for search in searches)
+        return replace(with_omissions(result, omissions), lost_answers=count)
+
+
+def _has_crashes(small: StartStates) -> bool:
+    """True if a crash has an edge in the graph of an instance."""
+    actions = enumerate(small.instance.ir.actions)
+    return any(
+        action.kind is Kind.CRASH and at in small.about.graph.action for at, action in actions
+    )
+
+
+def _unmet(every: Sequence[CrashCoverage]) -> Iterator[Omission]:
+    """Yield the omissions of each instance that no other has made up for."""
+    notes = [note for found in every for note in (*found.omissions, *found.nodes)]
+    striking = {action for found in every for action in found.striking}
+    met: dict[BaseKind, set[str]] = {
+        OmissionKind.UNPLACED_CRASH: striking,
+        OmissionKind.UNCRASHED_HOST: striking,
+        OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},
+    }
+    for note in {(note.kind, note.subject): note for note in notes}.values():
+        if note.subject not in met.get(note.kind, ()):
+            yield note
+
+
+def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omission]:
+    """Yield what the spec or its instances have kept from being tried."""
+    instance = work.small[0].instance
+    if any(found.striking for found in every):
+        yield OmissionKind.OTHER_MOMENTS.of()
+    is_tried = any(found.striking or found.omissions or found.nodes for found in every)
+    can_crash = any(action.kind is Kind.CRASH for action in instance.ir.actions)
+    if can_crash and not (is_tried or any(map(_has_crashes, work.small))):
+        yield OmissionKind.NO_CRASH.of()
+    if instance.spec is None and not can_crash:
+        yield OmissionKind.NO_CRASH_KIND.of()
+    settings = (pair for small in work.small for pair in small.instance.parameters.items())
+    losses = [value for name, value in settings if name.endswith("lossy")]
+    if any(found.can_leave_unsent for found in every) and losses and not any(losses):
+        yield OmissionKind.UNSENT_MESSAGE.of()

@@ -1,0 +1,124 @@
+"""The turns of the stage `larger`, and its part of the result."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Self
+
+from quorate.harness.lockstep.collisions import COLLISION
+from quorate.harness.replay import meets_leftover
+from quorate.language.instance import Instance
+from quorate.support.limits import Deadline
+from quorate.support.omissions import INTERRUPTION
+from quorate.traces.trace import Outcome, stored
+
+from ...stages import CampaignStage
+from ..campaign_plan import Part
+from ..campaign_work import (
+    CampaignWork,
+    Finding,
+    Search,
+    StartStates,
+    Turn,
+    with_omissions,
+)
+from ..result import Conformance, DivergenceGroup, LargerCoverage
+from .search import LargerRuns, run_larger
+
+
+class LargerSearch(Search):
+    """The random runs in all larger instances."""
+
+    _runs = LargerRuns()
+
+    @classmethod
+    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
+        """See `Search`."""
+        return [work.whole]
+
+    @property
+    def fraction(self) -> float:
+        """See `Search`."""
+        return self._runs.fraction
+
+    def advance(self, turn: Turn) -> None:
+        """See `Search`."""
+        work = self.work
+        resume = self._runs.resume
+        found = resume(turn.deadline) if resume else self._begun(work.plan.counts.runs, turn)
+        has_nothing = not (found.is_complete or found.steps or INTERRUPTION in found.omissions)
+        if has_nothing and not turn.may_pause:
+            # Preparing many runs took all the time. A single one needs little preparation.
+            again = Turn(Deadline(turn.deadline.seconds))
+            single = self._runs if self.tested else self._begun(1, again)
+            found = replace(single, is_complete=False, resume=found.resume)
+        self._runs = found
+        self.tested = found.steps
+        self.effort = found.runs
+        self.is_done = found.is_complete or found.finding is not None
+        known = [start.instance.parameters for start in work.larger]
+        for instance, runs in found.agreed:
+            if instance.parameters not in known:
+                work.larger.append(StartStates(work.nearest(instance), instance, runs=runs))
+        if found.finding is not None:
+            self._note(*found.finding)
+        if INTERRUPTION in found.omissions:
+            raise KeyboardInterrupt
+
+    def _begun(self, runs: int | None, turn: Turn) -> LargerRuns:
+        work = self.work
+        options = work.options
+        assert work.family is not None
+        return run_larger(
+            work.family.make,
+            [stored(small.instance.parameters) for small in work.small],
+            work.adapter,
+            options.flaws,
+            runs=runs,
+            deadline=turn.deadline,
+            pause=turn.pause(),
+            seed=options.seed,
+            workers=options.workers,
+            progress=options.progress,
+            step_limit=options.step_limit,
+            properties=work.family.properties,
+            model=work.family.model,
+            threshold=work.family.threshold(),
+            plan=work.plan,
+            compared=work.compared,
+        )
+
+    def _note(self, instance: Instance, group: DivergenceGroup) -> None:
+        """Keep a failure, unless it needs what another session with the same seed has left."""
+        work = self.work
+        self.finding = Finding(CampaignStage.LARGER, work.nearest(instance), instance, group)
+        if group.first.outcome is Outcome.INCONCLUSIVE or group.trace.meta.keys is not None:
+            return
+        if meets_leftover(
+            group.trace,
+            work.adapter,
+            ir=instance.ir,
+            semantics=instance.reference(),
+            flaws=work.options.flaws,
+            step_limit=work.options.step_limit,
+        ):
+            self.finding = None
+            work.reasons.append(COLLISION)
+
+    @classmethod
+    def summed(
+        cls, work: CampaignWork, searches: Sequence[Self], result: Conformance
+    ) -> Conformance:
+        """See `Search`."""
+        found = searches[0]._runs
+        coverage = LargerCoverage(
+            runs=found.runs,
+            steps=found.steps,
+            reached=found.reached,
+            node_sets=found.node_sets,
+            actions=found.actions,
+            keys=found.keys,
+        )
+        result = with_omissions(result, found.omissions)
+        return replace(result, larger=coverage, tears=result.tears + found.tears)

@@ -1,0 +1,145 @@
+"""The turns of the stage `transitions`, and its part of the result."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from quorate.harness import outside
+from quorate.harness.adapter import is_threaded
+from quorate.harness.coroutines import strict_awaiting
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.trace import Outcome
+
+from ...stages import CampaignStage
+from ..campaign_plan import Part
+from ..campaign_work import (
+    CampaignWork,
+    Search,
+    StartStates,
+    Turn,
+    lack_of_time,
+)
+from ..result import Conformance
+from ..runner.timeouts import StopReason
+from ..totals import total
+from .search import TransitionTester
+
+_UNFINISHED = StopReason.PAUSED, StopReason.LATE
+
+
+@dataclass(eq=False)
+class TransitionSearch(Search):
+    """The transitions of all small instances. If they are not selected, sessions only start."""
+
+    def __post_init__(self) -> None:
+        work = self.work
+        self.testers = [
+            TransitionTester(explored, work.adapter, work.options, work.compared)
+            for explored in work.instances
+        ]
+        self._starts = {x: StartStates(x.explored, x.instance, x.spec) for x in self.testers}
+        self._waiting = list(self.testers)
+        self._omissions: list[Omission] = []
+        work.small = list(self._starts.values())
+
+    @classmethod
+    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
+        """See `Search`."""
+        return [work.whole]
+
+    @property
+    def failed(self) -> list[TransitionTester]:
+        """The instances in which a step has failed."""
+        return [tester for tester in self.testers if tester.done.failures]
+
+    @property
+    def _needed(self) -> TransitionTester:
+        """The instance that the verdict needs in full: the named one, or else the smallest."""
+        return next((x for x in self.testers if x.explored.is_named), self.testers[0])
+
+    def advance(self, turn: Turn) -> None:
+        """Drive the instances up to the first that fails, since its failure is the one to show."""
+        work = self.work
+        waiting = [self._needed] if self.is_needed else list(self._waiting)
+        unstarted = []
+        for at, tester in enumerate(waiting):
+            own = turn.divided(len(waiting) - at)
+            with strict_awaiting(work.adapter):
+                tester.drive(own.deadline, own.pause())
+            if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
+                unstarted.append(tester)
+            elif tester.done.failures or tester.is_halted:
+                del self.testers[self.testers.index(tester) + 1 :]
+                break
+        self._leave_out(unstarted)
+        work.small = [self._starts[tester] for tester in self.failed or self.testers]
+        self._take_stock()
+        if self.testers[-1].ended is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        self._wrap_new_locks()
+
+    def _leave_out(self, unstarted: list[TransitionTester]) -> None:
+        """An instance in which the code does not start is no failure, if it starts in another."""
+        started = [tester for tester in self.testers if tester not in unstarted]
+        self.testers = started or unstarted[:1]
+        for tester in unstarted if started else ():
+            why = tester.done.failures[0].reason
+            self._omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(tester.explored.name, why))
+
+    def _take_stock(self) -> None:
+        plan = self.work.plan
+        self._waiting = [x for x in self.testers if x.ended in _UNFINISHED and not x.done.failures]
+        has_failed_fast = plan.fail_fast and self.rules_out(CampaignStage.TRANSITIONS)
+        self.is_done = not self._waiting or self.testers[-1].is_halted or has_failed_fast
+        self.amount = max(sum(tester.moves.number for tester in self.testers), 1)
+        self.tested = self.effort = sum(int(tester.done.covered.sum()) for tester in self.testers)
+        self.work.revise_plan()
+        is_sample_enough = self.work.plan.is_rationed and self._needed.done.covered.any()
+        self.is_needed = self._needed.ended is StopReason.LATE and not is_sample_enough
+
+    def _wrap_new_locks(self) -> None:
+        """The steps may have imported modules with locks. Rationed runs cannot each look."""
+        if self.work.plan.is_rationed and is_threaded(self.work.adapter):
+            from quorate.harness.event_loop.intercepting import wrap_all_locks_once
+
+            wrap_all_locks_once.cache_clear()
+            wrap_all_locks_once()
+
+    def rules_out(self, stage: CampaignStage) -> bool:
+        """See `Search`."""
+        if self.work.options.strict and self.work.compared.results.wrong():
+            return True
+        return self.testers[-1].is_halted or self.has_failed_before(stage)
+
+    def has_failed_before(self, stage: CampaignStage) -> bool:
+        """True after a failed step. Processes that steering left undecided still run freely."""
+        outcomes = {failure.outcome for tester in self.testers for failure in tester.done.failures}
+        if stage is CampaignStage.OVERLAPS and self.start.instance.processes:
+            outcomes.discard(Outcome.INCONCLUSIVE)
+        return bool(outcomes)
+
+    def still_agrees(self) -> bool:
+        """True if new sessions take each step as before, and so nothing global is damaged."""
+        with outside.recording(), strict_awaiting(self.work.adapter):
+            return all(tester.still_agrees(self.work.deadline) for tester in self.testers)
+
+    def result(self) -> Conformance:
+        """The coverage and the failures, to which the other stages add theirs."""
+        specs = [tester.instance.ir for tester in self.testers]
+        result = total([tester.result() for tester in self.testers], specs)
+        reasons = list(result.reasons)
+        if not result.edges:
+            reasons.insert(0, "the instance has no step that could be tried")
+        omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
+        omissions += self._omissions
+        for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
+            if self.is_needed and tester is self._needed and not tester.fits:
+                reasons += tester.late()
+            else:
+                what = f"transitions of {tester.explored.name or 'the instance'}"
+                omissions.append(lack_of_time(what, tester.done.steps))
+        stage = CampaignStage.TRANSITIONS if self.failed else None
+        return replace(
+            result, reasons=tuple(reasons), left_out=tuple(omissions), failed_stage=stage
+        )
