@@ -1,18 +1,14 @@
 """Conformance: an implementation compared with a spec, step by step.
 
-`campaign` runs the stages: `engine` drives every edge of a state graph, `larger` takes random runs
-beyond the bounds, and `overlap` crashes nodes inside steps and lets steps overlap.
+`campaign.py` runs five stages: `transitions/`, `crashes/`, `overlaps/`, `larger/` and `guards/`.
+None imports another. The `stage.py` of each has a `Search` of `campaign_work.py`, which can stop
+and go on, and `turns.py` shares the time among those. `campaign_plan.py` sets their amounts of
+work, by the cost of a run and the kinds of point that the code's resources have.
 
-`conform`, `ci`, `report` and `check_code` all call `api/running/conform.py`. It has
-`small_instances.py` measure the manifest's instances, and gives their graphs to `campaign.py`. Each
-resource states what a run costs and which kinds of point it has, and `campaign_plan.py` turns that
-into the amounts of work and the ways to search. `turns.py` divides the time, and `campaign_work.py`
-runs the stages, which can pause and go on: `engine.py` for the transitions, `larger/` for random
-runs, `overlap/` for crashes and overlaps, in those graphs and along the best random runs, and
-`guards/` for steps that the spec forbids. That stage sees either language as an
-`UnguardedSemantics` (`language/guards.py`). `totals.py` adds the results up to one `Conformance`.
+A stage proposes runs, and `runner/` takes them. Crashes and overlaps choose theirs with `sampling/`
+and `probes/`. `roles/` tells the network and the downtime of a spec from its behaviour.
 
-For an adapter without hosts, `overlap/probing.py` infers the node. It gets no more rules.
+`conform`, `ci`, `report` and `check_code` all enter through `api/running/conform.py`.
 """
 
 from __future__ import annotations

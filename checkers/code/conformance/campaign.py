@@ -167,7 +167,7 @@ class _Campaign:
         trace = group.trace
         if group.race is not None:
             return False  # A search repeats its own failures.
-        if trace.meta.keys is not None or group.guard is not None:
+        if trace.meta.keys is not None or found.conformance.failed_stage is CampaignStage.GUARDS:
             return False  # One process takes the runs with several keys, and tests the guards.
         work = self._work
         code = CodeUnderTest(work.adapter, work.options.flaws, work.options.step_limit, NO_DEADLINE)

@@ -332,7 +332,7 @@ def test_a_stage_that_had_time_for_one_instance_is_not_untested(quorate, monkeyp
     results = iter([GuardCoverage(steps=9), GuardCoverage(is_late=True)])
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     monkeypatch.setattr(
-        guard_stage, "check_guards", lambda *_: next(results, GuardCoverage(is_late=True))
+        guard_stage.GuardTester, "coverage", lambda *_: next(results, GuardCoverage(is_late=True))
     )
     put("clearing", "many")
     assert late(conform(quorate)) == (["guards"], [])

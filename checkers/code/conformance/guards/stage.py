@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Self
 
 from quorate.harness.assumptions import Assumptions
@@ -17,34 +18,40 @@ from ..campaign_work import (
     Search,
     Turn,
 )
-from ..result import Conformance
+from ..result import Conformance, DivergenceGroup
 from ..tested_guards import GuardVerdict, combined
 from .record import GuardCoverage
-from .tester import check_guards
+from .tester import GuardTester
 
 
 class GuardSearch(Search):
     """The guards of one instance. Only a strict project fails for a missing one."""
 
     coverage = GuardCoverage()
+    tolerated: Sequence[DivergenceGroup] = ()
+
+    @cached_property
+    def _tester(self) -> GuardTester:
+        work = self.work
+        claims = None if work.family is None else work.family.properties
+        return GuardTester(self.start.about.graph, work.adapter, work.options, claims, self.amount)
 
     def advance(self, turn: Turn) -> None:
         """See `Search`."""
-        work = self.work
-        claims = None if work.family is None else work.family.properties
-        deadline = Deadline(work.seconds_of(turn))
-        with surviving_exits():
-            found = check_guards(
-                self.start.about.graph, work.adapter, work.options, claims, self.amount, deadline
-            )
-        self._note(found)
+        try:
+            with surviving_exits():
+                self._tester.advance(Deadline(self.work.seconds_of(turn)))
+        finally:
+            self._note(self._tester.coverage())
 
     def _note(self, found: GuardCoverage) -> None:
         self.coverage = found
         self.tested = self.effort = found.steps
         self.is_done = not found.is_late
-        if found.findings and self.work.options.strict:
-            self.finding = self.found(CampaignStage.GUARDS, replace(found.findings[0], doubt=None))
+        self.tolerated = sorted(found.findings, key=lambda group: group.doubt is not None)
+        if self.tolerated and (self.work.options.strict or self.tolerated[0].doubt is None):
+            failure = replace(self.tolerated.pop(0), doubt=None)
+            self.finding = self.found(CampaignStage.GUARDS, failure)
 
     @classmethod
     def summed(
@@ -63,8 +70,7 @@ class GuardSearch(Search):
         tolerated = list(result.tolerated)
         for search in searches:
             known = [group.guard.names for group in tolerated if group.guard]
-            groups = search.coverage.findings[1 if search.finding else 0 :]
-            tolerated += [x for x in groups if x.guard and x.guard.names not in known]
+            tolerated += [x for x in search.tolerated if x.guard and x.guard.names not in known]
         return replace(
             result,
             guards=combined(guards),

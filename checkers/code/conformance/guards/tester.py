@@ -29,20 +29,6 @@ _STEPS_PER_STATE = 8  # of the budget, which pay for one state of a search outsi
 _HANGS = 2  # calls that do not return, after which the stage ends
 
 
-def check_guards(
-    explored: StateGraph,
-    adapter: Adapter,
-    options: ConformanceOptions,
-    claims: Collection[str] | None,
-    steps: int,
-    deadline: Deadline,
-) -> GuardCoverage:
-    """Test the guards in one turn. Raises KeyboardInterrupt."""
-    tester = GuardTester(explored, adapter, options, claims, steps)
-    tester.advance(deadline)
-    return tester.coverage()
-
-
 class GuardTester:
     """Tests the guards for some claims, or all, in about so many steps."""
 

@@ -1,1 +1,6 @@
-"""The runner, which takes the runs that the stages propose."""
+"""The runner, which takes the runs that the stages propose.
+
+`lockstep` takes `runs` one step at a time, with any adapter. `scheduled` takes `cases`, in which
+something happens inside a step, as one program on the scheduled loop. On that loop, both leave it
+to the harness's `SessionDriver` to say when a step has ended.
+"""
