@@ -86,6 +86,7 @@ class OverlapTester(CaseRunner):
         self._sampler = lru_cache(1)(
             partial(OverlapSampler, trusted=self._trusted, concurrent=self._concurrent)
         )
+        self._delayed: dict[tuple[OverlapCase, ...], Interleaving] = {}
 
     def searched(
         self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
