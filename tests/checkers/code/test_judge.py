@@ -330,3 +330,16 @@ def test_half_a_step_may_be_seen_if_the_spec_has_that_half(seen, facts, is_expla
     events = Call(step("ship")), Call(step("track")), Answer(1, seen), Answer(0), *facts
     history = History({"stage": 0}).then(*events, Observation({"stage": 3}))
     assert bool(Judge(observable(under_cpython(Parcel))).judge(history)) is is_explained
+
+
+class PromptPost(Post):
+    @invariant
+    def announced(self) -> bool:
+        return not self.saved or len(self.network) > 0
+
+
+def test_a_lost_message_excuses_a_difference_but_no_false_invariant():
+    judge = Judge(observable(instantiate(PromptPost)))
+    judgement = judge.judge(crashed({**WHOLE, "network": set()}))
+    assert (judgement.is_explained, judgement.broken) == (True, ("announced",))
+    assert not judge.judge(crashed(WHOLE)).broken

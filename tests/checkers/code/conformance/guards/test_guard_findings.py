@@ -87,3 +87,23 @@ def test_dicts_and_dataclasses_keep_their_form():
     assert "lacks the guard `lend: self.entries[book].copies > 0`" in result.reason
     (path,) = result.evidence.saved
     assert api.replay(path, against="adapter.py:Adapter", fixed=True).status == 1
+
+
+LENDING = """
+def lend(entries, book):
+    entries[book].copies -= 1
+"""
+
+
+@pytest.mark.usefixtures("project")
+@pytest.mark.parametrize("plays", [(), ("lend",)])
+def test_a_refusal_by_the_adapter_tests_no_guard(plays, tmp_path):
+    adapter = ADAPTER.replace("in self.entries:", "in self.entries and self.entries[book].copies:")
+    adapter = adapter.replace("self.entries[book].copies -= 1", "lend(self.entries, book)")
+    (tmp_path / "lending.py").write_text(LENDING)
+    (tmp_path / "adapter.py").write_text(f"from lending import lend{adapter}    plays = {plays}\n")
+    result = api.conform("shelf.py", {"books": 1}, against="adapter.py:Adapter")
+    assert [guard.verdict.value for guard in result.evidence.result.guards] == ["played"]
+    assert "needed guard" not in result.reason
+    doubts = [doubt.since for doubt in result.doubts if doubt.kind.name == "UNTESTED_GUARD"]
+    assert doubts == ([] if plays else ["0.4"])

@@ -307,3 +307,30 @@ def test_a_guard_may_keep_a_value_of_another_type_out():
     assert not doubts(result)
     (group,) = run(variant(Placer, is_careless=True), Owner, {"regions": 1}).groups
     assert group.trace.meta.forbidden.action == "grant"
+
+
+class Quorum(Spec):
+    replicas: Nodes
+    acked: set[Node] = set()
+    done: bool = False
+
+    @request
+    def ack(self, replica: Node) -> None:
+        self.acked.add(replica)
+        self.done = len(self.acked) == len(self.replicas)
+
+    @invariant
+    def everywhere(self) -> bool:
+        return not self.done or len(self.acked) == len(self.replicas)
+
+
+def test_a_claim_that_breaks_beyond_a_fixed_size_is_named(monkeypatch):
+    def ack(self, replica):
+        self.acked.add(replica)
+        self.done = len(self.acked) >= 2
+
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=4")
+    adapter = attached(variant(Counter, ack=ack, hidden=("count", "told")))
+    result = conform(instantiate(Quorum, {"replicas": 2}), adapter, stages=["larger"])
+    assert result.agreement.value == "conforms"
+    assert broken(result) == [("everywhere", "0.4")]
