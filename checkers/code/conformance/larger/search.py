@@ -281,6 +281,7 @@ class _Search:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
         while self._left:
             sizes = self.sizes.chosen()
+            self._count = min(self._count, len(sizes))  # A ceiling can make sizes coincide.
             if not any(size.raised for size in sizes) and not self.sizes.ceilings:
                 is_listed = self.sizes.example.declared_sizes() is not None
                 kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
