@@ -27,7 +27,7 @@ from quorate.tests.tiers.rounds import Round, digest
 
 JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
-GENERATED_CASES = 5_000
+GENERATED_CASES = 8_000
 BLOCK = 100  # of those cases
 
 # Guesses for units whose deep run is not recorded.

@@ -6,7 +6,8 @@
 3. Code that has a flaw is never cleared of it.
 4. A campaign during which the code has logged a state that breaks a claim never passes in silence.
 5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
-6. Faultless code with a right adapter has none of the doubts that only newer rules have.
+6. Faultless code with a right adapter has none of the doubts that only newer rules have. An object
+   that resets itself does outlive its crash, though, and may be named for that.
 7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
    is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
 """
@@ -31,7 +32,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.tests.imports import forgetting
 
 from .adapters import code_file
-from .cases import NEWEST_RULES, SCHEDULED, AdapterMistake, AdapterStyle, Case
+from .cases import NEWEST_RULES, SCHEDULED, AdapterMistake, AdapterStyle, Case, Restart
 from .designs import Mistake, Mutation, mutated
 from .drawing import Subject
 from .logs import LOG, logging_lines, read_log
@@ -42,6 +43,7 @@ from .specs import FLAW
 _TRACE_DIR = Path("quorate-traces")
 _ABOUT_TIME = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 _BREAKS_A_CLAIM = "THE CODE BREAKS A CLAIM"
+_OUTLIVED = "outlived the crash"
 _OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
 
 # The truth is about one instance, and right code may be wrong in a larger one. So a campaign first
@@ -270,9 +272,13 @@ def _evidence_in(document: object) -> Iterator[dict]:
 
 
 def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
-    if case.is_faultless:
-        for kind in sorted({doubt.kind.name for doubt in outcome.doubts if doubt.since}):
-            yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
+    if not case.is_faultless:
+        return
+    doubts = [doubt for doubt in outcome.doubts if doubt.since]
+    if case.restart is Restart.IN_PLACE and case.adapter is not AdapterStyle.SOCKET:
+        doubts = [doubt for doubt in doubts if _OUTLIVED not in doubt.detail]
+    for kind in sorted({doubt.kind.name for doubt in doubts}):
+        yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
 
 
 def _campaign_breaches(case: Case, outcome: Outcome, traces: list[SavedTrace]) -> Iterator[Breach]:
@@ -320,11 +326,12 @@ def _ended(case: Case, command, *, clears: bool = False) -> Outcome:
 
 def _names_the_adapter(case: Case, result: api.Result) -> bool:
     names = {case.target}
+    doubts = [doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]
     if case.adapter is AdapterMistake.SWALLOWS:
         names = {"TypeError"}
     if case.adapter in (AdapterMistake.KEEPS_OBJECT, AdapterMistake.DROPS_NEW_OBJECT):
         names.add("Server")
-    return bool(names & _words([doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]))
+    return bool(names & _words(doubts))
 
 
 def _names_a_culprit(case: Case, result: api.Result) -> bool:
@@ -334,6 +341,7 @@ def _names_a_culprit(case: Case, result: api.Result) -> bool:
     if not any(mutation.mistake in _OF_RESULTS for mutation in case.mutations):
         general.append(OmissionKind.UNCOMPARED_RESULT)
     doubts = [doubt for doubt in result.doubts if doubt.kind not in general]
+    doubts = [doubt for doubt in doubts if _OUTLIVED not in doubt.detail]
     return bool(_words(doubts) & case.culprits)
 
 
