@@ -15,6 +15,7 @@ from quorate.language.instance import Instance
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.stalls import WorkerStalled
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
 
 from ..stages import CampaignStage
@@ -25,7 +26,6 @@ from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explor
 from .larger.driving import CodeUnderTest
 from .larger.stage import LargerSearch
 from .result import Conformance
-from .runner.runs import SpecRun
 from .totals import with_broken_claims, with_contacts
 from .transitions.stage import TransitionSearch
 from .turns import Turns

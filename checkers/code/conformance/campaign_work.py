@@ -22,8 +22,9 @@ from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily
 from .result import Conformance, DivergenceGroup
 
 if TYPE_CHECKING:
+    from quorate.traces.spec_run import SpecRun
+
     from .graph import SpecGraph
-    from .runner.runs import SpecRun
     from .sampling.states import SampledStates
 
 SECONDS = 120.0

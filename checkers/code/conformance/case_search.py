@@ -9,11 +9,11 @@ from typing import Any, Generic, TypeVar
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.traces.spec_run import SpecRun
 
 from .campaign_work import Search, Turn
 from .probes.probing import awaits_of
 from .runner.cases import LabelFollower, OverlapCase
-from .runner.runs import SpecRun
 from .runner.scheduled import CaseRunner
 from .sampling.states import GraphStates, RunStates, SampledStates, steered_actions
 

@@ -32,6 +32,7 @@ from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Trace
 
 from ...interleaving import Interleaving
+from ...judge.halfway import is_halfway
 from ..graph import SpecGraph
 from ..result import DivergenceGroup
 from ..runner.cases import OverlapCase
@@ -39,7 +40,6 @@ from ..runner.points import MOST
 from ..runner.scheduled import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import SampledStates, sampled
-from .halfway import is_halfway
 
 _POLLS = 400  # requests after the loss, beyond which the code waits for a lock that it has itself
 

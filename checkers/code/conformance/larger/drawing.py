@@ -12,8 +12,8 @@ from itertools import cycle, islice
 from typing import Any, NamedTuple
 
 from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.traces.spec_run import SpecRun
 
-from ..runner.runs import SpecRun
 from .steppers import Move, NativeStepper, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01

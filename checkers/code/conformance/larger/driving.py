@@ -17,11 +17,12 @@ from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import Deadline, LimitReached
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome
 
 from ..result import Divergence
 from ..runner.lockstep import Runner
-from ..runner.runs import AllowedStep, SpecRun
+from ..runner.runs import AllowedStep
 from ..runner.timeouts import StopReason
 from .sizes import Parameters
 

@@ -14,9 +14,9 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator, with_capacity
 from quorate.language.values.core import Node, State
 from quorate.language.values.labels import Transition, Trap
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, stored
 
-from ..runner.runs import SpecRun
 from .drawing import RunDrawer, RunPlan
 from .shrinking import FailureShrinker, followed
 from .steppers import InterpretedStepper

@@ -26,11 +26,11 @@ from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace, setting_text
 
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import DivergenceGroup, campaign_meta
-from ..runner.runs import SpecRun
 from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure

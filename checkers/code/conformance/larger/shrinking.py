@@ -19,9 +19,9 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.limits import Deadline
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import differences
+from quorate.traces.spec_run import SpecRun
 
 from ...stages import shrinking
-from ..runner.runs import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
 from .steppers import InterpretedStepper, Move, SpecFailed, claims_of

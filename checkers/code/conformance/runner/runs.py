@@ -1,4 +1,4 @@
-"""The runs that stages propose."""
+"""The steps that stages propose."""
 
 from __future__ import annotations
 
@@ -9,17 +9,6 @@ from typing import NamedTuple
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import Named
-
-
-class SpecRun(NamedTuple):
-    """A run of a spec."""
-
-    states: tuple[State, ...]
-    labels: tuple[Label, ...] = ()
-
-    def until(self, steps: int) -> SpecRun:
-        """Its first steps."""
-        return SpecRun(self.states[: steps + 1], self.labels[:steps])
 
 
 class AllowedStep(NamedTuple):

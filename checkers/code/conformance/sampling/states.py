@@ -19,6 +19,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.traces.spec_run import SpecRun
 
 from ..graph import SpecGraph
 from ..moves import edge_coverage
@@ -26,7 +27,6 @@ from ..planning import ShortestPathTree
 from ..roles import sample
 from ..roles.network import lossy_variables
 from ..runner.cases import client
-from ..runner.runs import SpecRun
 
 T = TypeVar("T")
 

@@ -11,12 +11,12 @@ import pytest
 from quorate.benchmarks.mistakes.planting import PROJECTS, declare_keys, planted
 from quorate.checkers.code.conformance.larger import run_larger
 from quorate.checkers.code.conformance.larger.keys.constants import followed_key, key_constant
-from quorate.checkers.code.conformance.larger.keys.judging import (
+from quorate.checkers.code.conformance.larger.keys.search import replayed
+from quorate.checkers.code.judge.keys import (
     KeyJudge,
     KeyMismatch,
     Undecidable,
 )
-from quorate.checkers.code.conformance.larger.keys.search import replayed
 from quorate.harness import Control, StepRefused
 from quorate.language import (
     Spec,

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from quorate.checkers.code.judge.keys import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 from quorate.harness.lockstep.result_record import ReturningRun
 from quorate.harness.lockstep.session_run import (
     ReasonParts,
@@ -17,13 +18,13 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.partial_states import Named
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import KeyedSteps, Outcome
 
 from ...result import Divergence
 from ...runner.lockstep import Runner
-from ...runner.runs import KeyedStep, SpecRun
+from ...runner.runs import KeyedStep
 from ..driving import RunCounts, divergence_of
-from .judging import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 
 Histories = list[list[KeyHistory]]
 """For each key, the runs of the spec that explain it."""

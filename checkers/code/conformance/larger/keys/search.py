@@ -9,6 +9,7 @@ from functools import partial
 from itertools import cycle
 from operator import eq
 
+from quorate.checkers.code.judge.keys import SHARED_KINDS, KeyJudge
 from quorate.checkers.code.stages import shrinking
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.coroutines import strict_awaiting
@@ -27,7 +28,6 @@ from ...result import DivergenceGroup, campaign_meta
 from ..drawing import RunPlan
 from ..driving import CodeUnderTest, RunCounts
 from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk, given_steps
-from .judging import SHARED_KINDS, KeyJudge
 
 FEW_KEYS = 3
 """The most keys of a run that is not meant to pass the code's threshold."""

@@ -16,8 +16,7 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import Named
-
-from ...runner.runs import SpecRun
+from quorate.traces.spec_run import SpecRun
 
 SHARED_KINDS = Kind.CRASH, Kind.RESTART, Kind.PARTITION, Kind.HEAL
 """The kinds of step that always concern all keys."""
