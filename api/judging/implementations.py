@@ -33,7 +33,6 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
-from quorate.support.files import from_here
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
@@ -309,9 +308,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     campaign = None
     if not case.trace:
         counts = CampaignCounts.configured()
-        # The evidence names its files from the working directory.
-        place = from_here(str(case.manifest.path.resolve()))
-        campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts, place)
+        campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 

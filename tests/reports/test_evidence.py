@@ -9,7 +9,7 @@ from quorate.harness.evidence.summary import Evidence, FileLines
 from quorate.reports.evidence.sources import code_sources
 from quorate.reports.evidence.words import evidence_lines
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.cli.specs import write
+from quorate.tests.cli.specs import edited, write
 
 __all__ = ["own_imports", "quorate"]
 
@@ -152,3 +152,18 @@ def test_large_code_is_named_and_shown_in_part(tmp_path):
     shown = code_sources(evidence)[file]
     assert list(shown)[:8] == [*range(17, 24), 37]
     assert "secret" not in shown[20]
+
+
+def test_code_that_breaks_a_claim_is_not_said_to_conform(quorate, lamp, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,guard_steps=50")
+    adapter = edited(
+        ADAPTER,
+        ("trusted =", "unused ="),
+        ("Bulb()", "Bulb(); self.steps = []"),
+        ("after):", "after):\n        self.steps.append(label.action)"),
+        ("is_on}", 'is_on, "is_dark": "dusk" in self.steps}'),
+    )
+    write(Path(), "adapter.py", adapter)
+    ran = quorate("conform", "lamp")
+    assert ran.status == 0
+    assert ran.out.startswith("warning: ")

@@ -97,7 +97,8 @@ def test_pytest_counts_campaigns_and_preempted_threads(run, core):
 @pytest.mark.parametrize(
     "words", [("ci",), *when_deep(("conform", "lease"), ("conform", "lease", "--workers", "2"))]
 )
-def test_a_command_adds_to_the_data_even_if_its_verdict_is_cached(run, words):
+def test_a_command_adds_to_the_data_even_if_its_verdict_is_cached(run, words, tmp_path):
+    write(tmp_path, "server.py", FILES["server.py"].replace("import asyncio", ""))  # cacheable
     run("quorate.cli.main", *words, "--stages", "transitions")
     run("coverage", "run", "till.py")
     run("coverage", "run", "--append", *COMMAND, *words, "--stages", "transitions")
