@@ -4,6 +4,7 @@
 
 import argparse
 import gc
+import importlib
 import os
 import sys
 import time
@@ -20,6 +21,8 @@ from quorate.support.limits import Deadline
 from .cases import ATTACHMENTS, Case
 from .rules import Ending, Finding, project_in
 from .sampling import case_of
+
+_NEEDED_IN_FORKS = "multiprocessing.sharedctypes", "numpy.ma", "quorate.harness.programs.session"
 
 
 def _options() -> argparse.Namespace:
@@ -59,9 +62,13 @@ def main() -> int:
     deadline = Deadline(options.seconds)
     timely = takewhile(lambda _: not deadline.is_over, [*seeds, *options.also])
     chosen = (case for case in map(drawn, timely) if options.matching in str(case))
+    for name in _NEEDED_IN_FORKS:
+        importlib.import_module(name)
+    gc.set_threshold(20_000)
     findings = []
     with TemporaryDirectory() as folder, intercepting() if options.fast else nullcontext():
         for subject, cases in groupby(chosen, key=lambda case: case.subject):
+            gc.unfreeze()
             gc.collect()
             with project_in(Path(folder, str(len(findings))), subject) as project:
                 for case in cases:

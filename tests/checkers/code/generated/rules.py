@@ -325,6 +325,8 @@ def _ended(case: Case, command, *, clears: bool = False) -> Outcome:
 
 
 def _names_the_adapter(case: Case, result: api.Result) -> bool:
+    if case.adapter is AdapterMistake.NEVER_CALLS and "no step ran any of the code" in str(result):
+        return True
     names = {case.target}
     doubts = [doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]
     if case.adapter is AdapterMistake.SWALLOWS:

@@ -113,6 +113,9 @@ def _varied(random: Random, case: Case) -> Case:
     can_name = design.has_network and case.attachment != PROGRAM
     names_network = can_name and (case.is_split or random.random() < 0.3)
     is_async = case.attachment == SCHEDULED
+    if is_async and not _needs_scheduler(case) and random.random() < 0.6:  # It costs the most.
+        case = replace(case, attachment="IN_PROCESS")
+        is_async = False
     must_check = is_async or not (design.network.is_set or names_network)
     style = replace(
         case.style,
@@ -120,6 +123,10 @@ def _varied(random: Random, case: Case) -> Case:
         checks_network=case.style.checks_network or must_check,
     )
     return replace(case, style=style, names_network=names_network)
+
+
+def _needs_scheduler(case: Case) -> bool:
+    return case.is_split or bool(case.style.background or case.adapter)
 
 
 def _with_memory(random: Random, case: Case) -> Case:
