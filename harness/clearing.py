@@ -70,7 +70,8 @@ class ClearingAudit:
     @cached_property
     def _reader(self) -> RecordReader:
         kinds = {action.name: action.kind for action in self.correct.ir.actions}
-        return RecordReader(self.record, kinds)
+        of_trace = {label.action: label.kind for label in self._labels}  # A flaw may add an action.
+        return RecordReader(self.record, kinds | of_trace)
 
     @cached_property
     def _run(self) -> Trace:
@@ -81,8 +82,9 @@ class ClearingAudit:
         """The trace's steps, and then the one that is forbidden, used to fail, or leads out."""
         about = self.trace.meta
         finding = self.result.finding
-        further = about.forbidden, about.trap and about.trap.label, finding and finding.way_out
-        return *self._run.labels, *filter(None, further)
+        failed = about.trap.label if about.trap else None
+        way_out = finding.way_out if finding else None
+        return *self._run.labels, *filter(None, (about.forbidden, failed, way_out))
 
     @cached_property
     def _answers(self) -> list[Alternative]:
