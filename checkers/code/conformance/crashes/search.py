@@ -393,29 +393,17 @@ class CrashTester(CaseRunner):
             half = ending.data.half if ending and ending.data else None
             if ending is not None and ending.signature == BLOCKS:
                 return  # The campaign names the line.
-            if ending is not None:
+            if ending is not None or is_judged:
                 run = _FaultRun(
                     moment=case.moment,
                     callees=callees,
-                    ending=ending.kind,
-                    text=self._worded(ending),
+                    ending=ending.kind if ending else None,
+                    text=self._worded(ending) if ending else "",
                     half=half,
                     loss=loss,
                     point=point,
                 )
                 struck.runs.append(run)
-            elif is_judged:
-                struck.runs.append(
-                    _FaultRun(
-                        moment=case.moment,
-                        callees=callees,
-                        ending=None,
-                        text="",
-                        half=None,
-                        loss=loss,
-                        point=point,
-                    )
-                )
             if not begun or loss >= begun[-1].victim.ways or (ending and half is None):
                 return
 

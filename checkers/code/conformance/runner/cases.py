@@ -224,9 +224,8 @@ class LabelFollower:
 
 def client(label: Label) -> str:
     """The node that takes a step. A step without one can overlap with any other."""
-    node = plain_node(
-        label
-    )  # It is not cached, since equal labels of two modules may differ in it.
+    # It is not cached, since equal labels of two modules may differ in it.
+    node = plain_node(label)
     return _inferred_client(label) if node is None else show(node)
 
 

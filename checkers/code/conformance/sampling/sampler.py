@@ -53,6 +53,9 @@ class _Choice(NamedTuple):
     before: tuple[SampledStep, ...] = ()
 
 
+_ByKind = Iterable[tuple[Hashable, _Choice]]
+
+
 class OverlapSampler:
     """Samples the cases in some states. A `concurrent` node takes several steps at once."""
 
@@ -87,6 +90,9 @@ class OverlapSampler:
         labels = *way.labels, *(step.label for step in choice.before)
         case = OverlapCase(states, labels, choice.lanes, fault=fault, then=choice.then)
         return replace(case, messages=self._states.messages, kinds=choice.kinds)
+
+    def _chosen(self, found: _ByKind, most: int, fault: str = "") -> list[OverlapCase]:
+        return [self._case(choice, fault) for choice in spread(found, self._chance)[:most]]
 
     def _is_admitted(self, choice: _Choice) -> bool:
         lanes = choice.lanes
@@ -293,10 +299,9 @@ class OverlapSampler:
 
     def longer(self, most: int) -> list[OverlapCase]:
         """Cases of three or four steps."""
-        chosen = spread(self._longer(5 * most), self._chance)
-        return [self._case(choice) for choice in chosen[:most]]
+        return self._chosen(self._longer(5 * most), most)
 
-    def _longer(self, draws: int) -> Iterator[tuple[Hashable, _Choice]]:
+    def _longer(self, draws: int) -> _ByKind:
         for _ in range(draws if self._states.starts else 0):
             state = self._chance.choice(self._states.starts)
             busy = set[str]()
@@ -329,11 +334,9 @@ class OverlapSampler:
 
         The step may also be that restart.
         """
-        return [
-            self._case(choice, CRASH) for choice in spread(self._crashes(), self._chance)[:most]
-        ]
+        return self._chosen(self._crashes(), most, CRASH)
 
-    def _crashes(self) -> Iterator[tuple[Hashable, _Choice]]:
+    def _crashes(self) -> _ByKind:
         states = self._states
         for state in states.starts:
             for way in self._recoveries([state]):
@@ -367,10 +370,9 @@ class OverlapSampler:
 
     def crashes_in_overlaps(self, most: int) -> list[OverlapCase]:
         """Cases of a step, a second that it enables or changes, and a crash within the first."""
-        found = spread(islice(self._dependent(), _PAIRS), self._chance)
-        return [self._case(choice, CRASH) for choice in found[:most]]
+        return self._chosen(islice(self._dependent(), _PAIRS), most, CRASH)
 
-    def _dependent(self) -> Iterator[tuple[Hashable, _Choice]]:
+    def _dependent(self) -> _ByKind:
         states = self._states
         for state in (*states.starts[:_WIDTH], *self._some(states.starts[_WIDTH:], _DEPENDENT)):
             for first in _of_nodes(states.firsts(state)):
@@ -420,7 +422,7 @@ class OverlapSampler:
                 found.append(((effects, self._kind(state, step)), _Choice(state, ((step.label,),))))
         found.sort(key=lambda entry: -entry[0][0])
         most = min(most, _OF_A_KIND * len({kind for kind, _ in found}))
-        return [self._case(choice, fault) for choice in spread(found, self._chance)[:most]]
+        return self._chosen(found, most, fault)
 
     def cancellations(self, most: int) -> list[OverlapCase]:
         """Cases of a request, with a step or a recovery of its node that is possible either way."""
@@ -438,7 +440,7 @@ class OverlapSampler:
                 ):
                     kind = self._kind(state, step), *(label.action for label in then)
                     found.append((kind, _Choice(state, ((step.label,),), tuple(then))))
-        return [self._case(choice, CANCEL) for choice in spread(found, self._chance)[:most]]
+        return self._chosen(found, most, CANCEL)
 
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
