@@ -32,6 +32,8 @@ def test_only_the_bugs_are_found(quorate, trace, habits, broken):
     if trace:
         command = ["replay", *(CORPUS / "raft").glob(f"{trace}*"), "--fixed"]
     ran = quorate(*command, "--against", f"nodes.py:{habits}")
-    assert ran.status == (1 if broken else 0), ran.out
+    # A node that drops the request for its vote cannot be led through R27, so it is not cleared.
+    without_failure = 3 if trace else 0
+    assert ran.status == (1 if broken else without_failure), ran.out
     if broken:
         assert f"{broken} is broken" in " ".join(ran.out.split())
