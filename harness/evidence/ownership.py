@@ -73,6 +73,10 @@ class ImplementationCode:
         """True for code in the file of an adapter or a spec, or of their classes."""
         return code.co_filename in self._excluded or not self.is_beside_session(code)
 
+    def is_in_spec(self, action: str) -> bool:
+        """True for a method of the spec, which may be an action only with a flaw or an option."""
+        return callable(getattr(self._spec, action, None))
+
     def defines(self, kind: type) -> bool:
         """True for a class of the implementation."""
         file = class_file(kind)

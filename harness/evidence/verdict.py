@@ -33,10 +33,14 @@ class RecordReader:
         self._kinds = kinds
         self._ran = record.lines_ran()
         actions = tuple(map(self._action, kinds))
+        unseen = self._unseen(actions)
         files = record.files()
-        if not (files or record.is_apart or self._table.notes(Fact.ELSEWHERE)):
+        is_elsewhere = record.is_apart or bool(self._table.notes(Fact.ELSEWHERE))
+        if is_elsewhere and unseen and not self._table.notes(Fact.WORKED):
+            files = ()  # Another process may run its own copy of them.
+        elif not (files or is_elsewhere):
             files = record.files(ADAPTER_LINES)
-        self.evidence = Evidence(files, actions, self._unseen(actions))
+        self.evidence = Evidence(files, actions, unseen)
 
     def _action(self, name: str) -> ActionEvidence:
         table = self._table
@@ -78,7 +82,7 @@ class RecordReader:
     def never_ran(self) -> tuple[SourceLine, ...]:
         """The functions that have not run, but for special methods. `text` is the qualified name.
 
-        If none ran and the code may be in another process, nothing is claimed.
+        If no step ran any and the code may be in another process, nothing is claimed.
         """
         watched = {
             (function.code.co_filename, function.code.co_qualname, function.line): first
@@ -86,7 +90,7 @@ class RecordReader:
             if function.is_expected and not function.code.co_name.endswith("__")
         }
         missed = [key for key, first in watched.items() if first.lines[0] not in self._ran[key[0]]]
-        if len(missed) == len(watched) and self.evidence.unseen:
+        if not self.evidence.files:
             return ()
         outer = {(file, name) for file, name, _ in missed}
         places = [
@@ -188,7 +192,7 @@ class RecordReader:
 
     def _misspelt(self) -> Iterator[Omission]:
         for name in self._record.declared:
-            if name not in self._kinds:
+            if name not in self._kinds and not self._record.code.is_in_spec(name):
                 hint = suggestion(name, self._kinds)
                 yield OmissionKind.UNUSED_ASSUMPTION.of(f"`{name}` in `plays`", hint)
         for name in ("play", "played", "plays_actions"):

@@ -206,6 +206,8 @@ def test_code_without_probes_is_not_taken_for_none(tested, parts, control):
     result = tested(**parts, control=control)
     assert (result.agreement, doubted(result)) == (ConformanceVerdict.CONFORMS, [])
     assert not result.evidence.played
+    if "socket" in parts.get("redeem", ""):
+        assert result.evidence.files == result.never_ran == ()
     assert bool(result.evidence.unseen) == (redeem_of(result).ran is CodeRan.UNSEEN)
 
 
