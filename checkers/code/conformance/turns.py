@@ -39,6 +39,11 @@ class Task:
         return self.is_broken_off or (self.has_begun and not any(self._unfinished()))
 
     @property
+    def is_needed(self) -> bool:
+        """True if a deadline has cut off work without which the campaign has no verdict."""
+        return any(search.is_needed for search in self.searches.values())
+
+    @property
     def fraction(self) -> float:
         """The share of its work that is done, roughly."""
         if self.is_done:
@@ -124,7 +129,7 @@ class Turns:
                 spare = self._work.deadline.remaining - self._usual * _weight(reserved)
                 seconds = spare * waiting[0].part.weight / _weight(waiting)
                 task = waiting.pop(0)
-                if any(search.is_needed for search in task.searches.values()):
+                if task.is_needed:
                     self.take(task, Turn(self._work.deadline))
                 elif seconds > _SHORTEST_TURN:
                     self.take(task, Turn(Deadline(seconds)))
@@ -135,8 +140,11 @@ class Turns:
             waiting = [x for x in self._open() if x not in passed or x.part.is_final]
             others = [x for x in self._open() if not (x is task or x.part.is_final)]
             passed.add(task)
-            if not (share < 1 and task.part.is_in_larger):  # That begins no stage.
-                self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
+            if share < 1 and task.part.is_in_larger:
+                continue  # It begins no stage.
+            if task.is_needed:
+                continue  # It has had its share, and will get all the spare time.
+            self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
 
     def _time_for(self, task: Task, waiting: Collection[Task]) -> Deadline:
         """A part gets half of its usual time even if others have overrun."""
