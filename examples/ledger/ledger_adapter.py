@@ -60,6 +60,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    trusted = ("Transfer: up", "Save: up")  # A server that is down can refuse nothing.
 
     def start(self, parameters, flaws):
         return Session()
