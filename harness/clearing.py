@@ -1,7 +1,7 @@
 """Takes back the pass of a replay that rests on the adapter, and not on the code.
 
 The steps that count are those in which the flaw acts, the restarts after them, the writes that a
-flawed restart loses, and the step at which the code has left the trace.
+flawed restart loses, those that overlapped, and the step at which the code has left the trace.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import chain
 
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
@@ -40,6 +41,17 @@ def is_clearing(trace: Trace, result: ReplayResult) -> bool:
     return is_divergence and result.outcome is Outcome.REPRODUCED
 
 
+def with_audit_of(alone: ReplayResult, together: ReplayResult) -> ReplayResult:
+    """Take back the pass of steps that ran `together` if it is unfounded when each runs `alone`.
+
+    Only then does the record show whose lines have run.
+    """
+    if not alone.unfounded:
+        return together
+    result = replace(together, unfounded=alone.unfounded, ran_no_code=alone.ran_no_code)
+    return omitting(result, [doubt for doubt in alone.omissions if doubt.since == RULES])
+
+
 @dataclass(frozen=True)
 class ClearingAudit:
     """A `result` that `is_clearing`, the `record` of all its sessions, and the `correct` design."""
@@ -56,7 +68,7 @@ class ClearingAudit:
         undeclared = [step for step in played if not result.step_evidence[step].is_declared]
         doubts = [*map(self._played_doubt, undeclared[:1]), *self._false_states()]
         if doubts:
-            result = replace(result, ran_no_code=self._reader.ran_no_code)
+            result = replace(result, ran_no_code=self._ran_no_code())
             first = doubts[0]
             reason = first.detail if undeclared else f"as for {first.subject}, {first.detail}"
             finding = result.finding and FlawFinding(FlawEvidence.NOT_SHOWN, reason)
@@ -66,6 +78,15 @@ class ClearingAudit:
             detail = f"the adapter plays {action}, in which the flaw acts"
             return replace(result, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
         return result
+
+    def _ran_no_code(self) -> bool:
+        """False if an action of another lane or key, which the trace lacks, may have run some."""
+        about = self.trace.meta
+        others = [label for _, label in about.keys.steps] if about.keys else []
+        if about.overlap:
+            others += chain(*about.overlap.lanes, about.overlap.then)
+        taken = {label.action for label in self._labels}
+        return self._reader.ran_no_code and all(label.action in taken for label in others)
 
     @cached_property
     def _reader(self) -> RecordReader:
@@ -104,6 +125,8 @@ class ClearingAudit:
 
     def _deciding(self) -> list[int]:
         steps = set(self._flawed_steps)
+        if overlap := self.trace.meta.overlap:
+            steps.update(range(overlap.start + 1, len(self._labels) + 1))
         if self.result.outcome in PARTED:
             steps.add(self.result.step)
         for step, label in enumerate(self._labels, start=1):

@@ -13,7 +13,7 @@ from pathlib import Path
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control
-from quorate.harness.clearing import ClearingAudit, is_clearing
+from quorate.harness.clearing import ClearingAudit, is_clearing, with_audit_of
 from quorate.harness.evidence.record import recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
@@ -184,13 +184,23 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     about = loaded.trace.meta
     if against is None:
         return _replayed(loaded, None, about.flaws, None)
+    adapter, flaws = implementation(loaded.model, against, about.flaws)
+    if about.overlap is None and about.keys is None:
+        return _audited(loaded, against, adapter, flaws)
+    repeat = _with_keys if about.overlap is None else _overlapped
+    with running_user_code(), outside.recording() as contacts:
+        result = repeat(loaded, adapter, flaws)
+    result = omitting(result, contacts.doubts())
+    if flaws or not is_clearing(loaded.trace, result):
+        return result
+    return with_audit_of(_audited(loaded, against, adapter, flaws), result)
+
+
+def _audited(
+    loaded: LoadedTrace, against: str, adapter: Adapter, flaws: tuple[str, ...]
+) -> ReplayResult:
+    """Take the trace's steps one at a time, and check that a pass rests on the code."""
     model = loaded.model
-    adapter, flaws = implementation(model, against, about.flaws)
-    if about.overlap is not None or about.keys is not None:
-        repeat = _with_keys if about.overlap is None else _overlapped
-        with running_user_code(), outside.recording() as contacts:
-            result = repeat(loaded, adapter, flaws)
-        return omitting(result, contacts.doubts())
     with running_user_code():
         correct = correct_design(loaded, against)
     if flaws:  # Code whose flaws are switched on is not to be cleared.

@@ -4,6 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.tests.imports import forgetting
+
 SPEC = """
 from quorate.language import *
 
@@ -165,3 +167,32 @@ def test_ci_has_the_doubt_and_stays_green_under_older_rules(quorate):
     write({"reboot": "pass"}, strict="true")
     ran = quorate("ci", "-v")
     assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (0, True), ran
+
+
+RACY = """
+    async def slowly(self):
+        if self.used:
+            return "used"
+        await __import__("asyncio").sleep(1)
+        self.used = False
+        self.redeem()
+"""
+
+
+@pytest.mark.usefixtures("no_lines_are_blamed")
+@pytest.mark.parametrize(("changes", "status"), [({}, 0), (GUARDED | PLAYED, 3)])
+def test_only_the_code_mends_a_saved_race(quorate, changes, status):
+    def schedule(parts):
+        write(parts)
+        Path("till.py").write_text(CODE + RACY)
+        adapter = Path("till_adapter.py")
+        text = adapter.read_text().replace("IN_PROCESS", "SCHEDULED; concurrent = True")
+        text = text.replace('= after["day"]', '|= label.action == "tick"')
+        adapter.write_text(text.replace("def apply", "async def apply"))
+
+    schedule({"redeem": "if await self.till.slowly(): raise StepRefused"})
+    with forgetting(Path.cwd()):
+        found = quorate("conform", "voucher", "--stages", "overlaps", "--json", "-")
+    schedule(changes)
+    ran = quorate("replay", found.json["groups"][0]["trace"], "--fixed")
+    assert (ran.status, "has played redeem()" in ran.out) == (status, bool(status))
