@@ -5,18 +5,18 @@
    two of which either would do.
 3. Wherever it has left the design, it is led on towards a violation, and then asked for every step.
 4. Code has a history that the spec lacks. So it is asked again for the steps that it has refused:
-   after other refusals, after loops, and on other ways to the same state.
+   at once, after other refusals, after loops, and on other ways to the same state.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from random import Random
 
 from quorate.traces.formatting import step_text
 
 from ...judge.reactions import Reaction
-from ..sampling.detours import Detours
+from ..sampling.detours import Detour, Detours
 from ..sampling.states import spread
 from .graph import Edge, GivenUp
 from .record import GuardRecord
@@ -24,12 +24,14 @@ from .record import GuardRecord
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
 _AFTER_REFUSALS = 300  # steps of the runs that go on after refusals
 _WALK = 8  # allowed steps of each such run
+_ATTEMPTS = 4  # at one refused step, in a row
 _DETOUR_STEPS = 1000  # for each guard
 _DETOUR_ENDS = 200  # forbidden steps to which detours are looked for
 _LONGEST = 30  # steps outside the design, of a run that is explored
 _ROUNDS = 200  # counterexamples along which the code is led
 
 Runs = Iterator[list[Edge]]
+_DetoursTo = Callable[[int], Iterable[tuple[Hashable, Detour[Edge]]]]
 
 
 class GuardProposer:
@@ -58,7 +60,10 @@ class GuardProposer:
         if not self._record.needs.is_late:
             self._record.is_asking_again = True
             yield from self._after_refusals()
-            yield from self._after_detours()
+            detours = Detours(self._graph.allowed, self._graph.run_to)
+            yield from self._after_detours(detours.to, share=1)
+            yield from self._after_detours(detours.with_loops_to, share=0.3)
+            yield from self._retried()
 
     def _in_design(self) -> Runs:
         """Ask for forbidden steps in the design's states: for all, or for each guard alike."""
@@ -180,21 +185,29 @@ class GuardProposer:
             run = [*run, step]
             yield run
 
-    def _after_detours(self) -> Runs:
+    def _retried(self) -> Runs:
+        """Ask for the refused step of each guard's counterexample several times in a row."""
+        for edges, _ in list(self._needed.values()):
+            for edge in [edge for edge in edges if edge.dropped][:1]:
+                yield []
+                for _ in range(_ATTEMPTS):
+                    if self._is_kept(edge):
+                        yield edges[: edges.index(edge) + 1]
+
+    def _after_detours(self, detours_to: _DetoursTo, share: float) -> Runs:
         """Ask for refused steps after other runs. Steps that are known to do harm come first."""
         graph = self._graph
         kept = filter(self._is_kept, graph.forbidden)
         edges = self._in_turn(edge for edge in kept if not edge.dropped <= self._unneeded)
         shortest = {edge for found in self._needed.values() for edge in found.edges}
         edges.sort(key=lambda edge: (edge not in shortest, len(edge.dropped)))
-        detours = Detours(graph.allowed, graph.run_to)
         choices = (
             ((edge.dropped, edge in shortest, kind), (edge, detour))
             for edge in edges[:_DETOUR_ENDS]
-            for kind, detour in detours.to(edge.source)
+            for kind, detour in detours_to(edge.source)
         )
         guards = {guard for edge in edges for guard in edge.dropped} - self._unneeded
-        end = self._record.steps + min(_DETOUR_STEPS * len(guards), self._steps // 5)
+        end = self._record.steps + share * min(_DETOUR_STEPS * len(guards), self._steps // 5)
         for edge, detour in spread(choices, self._random):
             for run in detour.runs():
                 if self._record.steps >= end:

@@ -11,6 +11,7 @@ from typing import Generic, Protocol, TypeVar
 from quorate.language.values.labels import Label
 
 _NEARBY = 50  # states in which the loops through a state are looked for
+_LOOPS = 6  # that one run takes before it joins the shortest
 _REPEATS = 1, 2, 3, 5
 _LAST_REPEATS = range(1, 11)  # of a loop at the end, where each run continues the one before
 
@@ -49,6 +50,7 @@ class Detours(Generic[Step]):
         self._steps = steps
         self._shortest = cache(shortest)
         self._runs_from = cache(self._nearby)
+        self._loops_at = cache(self._loops)
         self._into: dict[int, list[Step]] = {}
         for pairs in steps.values():
             for step, target in pairs:
@@ -65,6 +67,23 @@ class Detours(Generic[Step]):
                 other = [*self._shortest(step.source), step]
                 if other not in (run[:at], [*run[:at], *(away or ()), step]):
                     yield ("join", action), Detour(other, [], run[at:])
+
+    def with_loops_to(self, end: int) -> Iterator[tuple[Hashable, Detour[Step]]]:
+        """Yield runs that take several loops away from the shortest run, and only then join it."""
+        run = self._shortest(end)
+        states = [*(step.source for step in run), end]
+        for at, state in enumerate(states):
+            for step in self._into.get(state, ()):
+                if step.source not in states and (loops := self._loops_at(step.source)):
+                    other = [*self._shortest(step.source), *loops, step]
+                    yield step.label.action, Detour(other, [], run[at:])
+
+    def _loops(self, state: int) -> list[Step]:
+        """The shortest loops through a state, one after the other."""
+        away = self._runs_from(state)
+        returns = [step for step in self._into.get(state, ()) if step.source in away]
+        loops = sorted(([*away[step.source], step] for step in returns), key=len)
+        return [step for loop in loops[:_LOOPS] for step in loop]
 
     def _nearby(self, start: int) -> dict[int, list[Step]]:
         """A shortest run from a state to each of those near it."""
