@@ -137,6 +137,10 @@ def _fresh(style: Style) -> list[str]:
 def _method(step: Step, style: Style, network: InServer) -> str:
     whole = statements_of(step, style, network)
     if step.kind == "crash":
+        if step.conditions:
+            # Durability is tested with one crash more than the spec allows. No claim covers that.
+            allowed = " and ".join(map(condition_text, step.conditions))
+            whole = [f"is_allowed = {allowed}", *whole[:-1], block("if is_allowed:", [END_OF_STEP])]
         return block(f"def {step.name}(self):", [*_fresh(style), *whole])
     if not style.is_async:
         return block(f"def {step.name}(self, item):", whole)

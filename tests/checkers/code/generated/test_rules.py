@@ -5,24 +5,38 @@ To look into a case: `python -m quorate.tests.checkers.code.generated SEED --wri
 """
 
 from dataclasses import replace
+from functools import cache
 
 import pytest
 
 from quorate import api
-from quorate.tests.checkers.code.generated import rules
+from quorate.tests.checkers.code.generated import rules, sampling
 from quorate.tests.checkers.code.generated.cases import ATTACHMENTS
-from quorate.tests.checkers.code.generated.designs import Mistake
+from quorate.tests.checkers.code.generated.designs import Memory, Mistake
 from quorate.tests.checkers.code.generated.rules import Ending, project_in
-from quorate.tests.checkers.code.generated.sampling import case_of
+from quorate.tests.depth import by_depth, when_deep
 
 SAMPLE = [(26, 28, 34, 47), (51, 52, 55, 64, 69), (160, 165, 172), (1172,), (1246,)]
+VARIED = [
+    (5003, 5005, 5006, 5009, *when_deep(5012, 5019)),
+    (5125, 5126, 5132, 5136, *when_deep(5133, 5142)),
+    (5103, 5110, 5120),
+    (5150, *when_deep(5155)),
+    (5770,),  # A refused step is taken when it is retried.
+    (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
+    *when_deep((5076, 5079, 5086), (5801,)),
+]
+
+case_of = cache(sampling.case_of)
+pytestmark = pytest.mark.usefixtures("shared_interception")
 
 
-@pytest.mark.parametrize("seeds", SAMPLE, ids=lambda seeds: str(seeds[0]))
+@pytest.mark.parametrize("seeds", [*SAMPLE, *VARIED], ids=lambda seeds: str(seeds[0]))
 def test_no_rule_is_breached(seeds, tmp_path):
     cases = [case_of(seed) for seed in seeds]
+    fast = by_depth(shallow=True, deep=False)
     with project_in(tmp_path / "project", cases[0].subject) as project:
-        findings = [project.judge(case) for case in cases]
+        findings = [project.judge(case, fast=fast) for case in cases]
     breaches = [
         f"{finding.case.seed} ({finding.case}): {breach}\n{breach.said}"
         for finding in findings
@@ -45,6 +59,16 @@ def test_the_sample_has_each_kind_of_case():
         lambda case: len(case.mutations) == 2,
     ):
         assert set(map(question, cases)) == {True, False}
+
+
+def test_the_varied_sample_has_each_family_of_cases():
+    cases = [case_of(seed) for seeds in VARIED for seed in seeds]
+    assert len({case.adapter for case in cases if case.has_wrong_adapter}) >= 6
+    assert len({case.code.network for case in cases}) >= 5
+    assert any(case.adapter and case.is_faultless for case in cases)
+    assert any(case.style.background for case in cases)
+    remembering = [c for c in cases if any(isinstance(m.mistake, Memory) for m in c.mutations)]
+    assert {case.truth.is_harmful for case in remembering} == {True, False}
 
 
 def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
