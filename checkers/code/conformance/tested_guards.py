@@ -41,6 +41,7 @@ class TestedGuard:
     An assumption about all guards of an action has no `condition`. `refusals` counts the steps that
     the code refused, and `because` is the reason for an assumption or for the lack of a verdict.
     `since` is that of its doubt. A played guard has none if the adapter declares it.
+    `played` counts the harmful steps that the adapter has refused in place of the code.
     """
 
     __test__ = False
@@ -53,6 +54,7 @@ class TestedGuard:
     refusals: int = 0
     because: str = ""
     since: str = ""
+    played: int = 0
 
     @property
     def name(self) -> str:
@@ -70,7 +72,9 @@ class TestedGuard:
             case GuardVerdict.HARMLESS:
                 return "the code takes the step without it, but no claim breaks in its state"
             case GuardVerdict.KEPT:
-                return f"the code refused the step {counted(self.refusals, 'time')}"
+                others = f", and the adapter {counted(self.played, 'time')}"
+                own = f"the code refused the step {counted(self.refusals, 'time')}"
+                return own + others if self.played else own
             case GuardVerdict.PLAYED:
                 return "played by the adapter, which refuses the step without asking the code"
             case GuardVerdict.UNTRIED:
@@ -81,11 +85,14 @@ class TestedGuard:
     def omissions(self) -> Iterator[Omission]:
         """The doubt or the assumption that the verdict leaves, if any."""
         doubt = OmissionKind.UNTESTED_GUARD.of(f"`{self.name}`", self.because, self.place)
+        remedy = "let the code refuse the step, or list the guard in `trusted`"
         match self.verdict:
+            case GuardVerdict.KEPT | GuardVerdict.HARMLESS if self.played:
+                why = "in some states the adapter refuses the step without asking the code"
+                yield replace(doubt, detail=why, since="0.4", own_remedy=remedy)
             case GuardVerdict.UNDECIDED:
                 yield replace(doubt, since=self.since)
             case GuardVerdict.PLAYED if self.since:
-                remedy = "let the code refuse the step, or list the guard in `trusted`"
                 yield replace(doubt, since=self.since, own_remedy=remedy)
             case GuardVerdict.UNTRIED:
                 yield OmissionKind.UNTESTED_WORK.of(f"the guard `{self.name}`")
@@ -98,7 +105,9 @@ def combined(guards: Iterable[TestedGuard]) -> tuple[TestedGuard, ...]:
     order = list(GuardVerdict)
     found: dict[str, TestedGuard] = {}
     for guard in guards:
-        known = found.get(guard.name, replace(guard, refusals=0))
+        known = found.get(guard.name, replace(guard, refusals=0, played=0))
         worse = min(known, guard, key=lambda each: (order.index(each.verdict), each.since))
-        found[guard.name] = replace(worse, refusals=known.refusals + guard.refusals)
+        found[guard.name] = replace(
+            worse, refusals=known.refusals + guard.refusals, played=known.played + guard.played
+        )
     return tuple(found.values())

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
+from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.formatting import step_text
@@ -17,7 +18,7 @@ from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
 from .findings import assumed_guards, finding_of, waiting_guards
 from .graph import Edge, UnguardedGraph, guards_of, in_order
-from .needed import GuardNeeds
+from .needed import LEAST_STATES, GuardNeeds
 
 
 @dataclass(frozen=True)
@@ -56,6 +57,7 @@ class GuardRecord:
         self._unsteady: dict[Guard, str] = {}  # The code's reaction depends on its history.
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
+        self._unasked: set[Edge] = set()  # steps that the adapter could have left to the code
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
         self._named: set[str] = set()  # the broken claims that an undecided guard names
@@ -74,7 +76,7 @@ class GuardRecord:
             self._differing = self._differing or list(session)
         if seen and seen.broken and seen.broken.is_broken:
             # Code that has queued a refused request takes two steps at once.
-            may_queue = any(step.reaction is Reaction.REFUSED for step in session)
+            may_queue = any(step.reaction is Reaction.REFUSED for step in session[:-1])
             if not (may_queue and self.graph.semantics.safety[seen.broken.name].of_steps):
                 self._broken.setdefault(seen.broken.name, list(session))
 
@@ -89,6 +91,8 @@ class GuardRecord:
         elif step.reaction is Reaction.REFUSED:
             if evidence.decided_by is Refuser.ADAPTER:
                 self._played |= dict.fromkeys(edge.dropped, evidence.is_declared)
+                if not evidence.is_declared and self._can_reach_code(run):
+                    self._unasked.add(edge)
             elif edge.seen is None:
                 self._refusals[edge.dropped] += 1
         elif edge.reaction is Reaction.REFUSED:
@@ -99,6 +103,24 @@ class GuardRecord:
         edge.end = step.end
         edge.way = run[:-1]
         edge.is_closed |= bool(step.violation)
+
+    def _can_reach_code(self, run: Sequence[Edge]) -> bool:
+        """False if the last step may lack its message, or its node may be down or cut off."""
+        kinds = Counter(edge.label.kind for edge in run)
+        if kinds[Kind.CRASH] > kinds[Kind.RESTART] or kinds[Kind.PARTITION] > kinds[Kind.HEAL]:
+            return False
+        awaited = self.graph.rule.network.receipt(run[-1].label.action).variables
+        return not any(guard.reads & awaited for guard in run[-1].dropped)
+
+    def _harmful_unasked(self, guard: Guard) -> int:
+        """The number of steps without just this guard that the code was spared, if they matter."""
+        graph = self.graph
+        edges = [x for x in graph.forbidden if x in self._unasked and x.dropped == {guard}]
+        graph.tick = lambda: None
+        found, is_complete = graph.search(
+            edges, self._unasked.__contains__, LEAST_STATES, of_code=False
+        )
+        return len(edges) if found or not is_complete else 0
 
     def note_failure(self, run: Sequence[Edge], why: str) -> None:
         """Note that the code could not be asked for a run."""
@@ -242,6 +264,7 @@ class GuardRecord:
             refusals=refusals,
             because=because,
             since=since,
+            played=self._harmful_unasked(guard) if guard in self._played else 0,
         )
 
     def _limits(self) -> Iterator[Omission]:

@@ -107,3 +107,88 @@ def test_a_refusal_by_the_adapter_tests_no_guard(plays, tmp_path):
     assert "needed guard" not in result.reason
     doubts = [doubt.since for doubt in result.doubts if doubt.kind.name == "UNTESTED_GUARD"]
     assert doubts == ([] if plays else ["0.4"])
+
+
+DOOR = """
+from quorate.language import Spec, crash, invariant, request, require
+
+class Door(Spec):
+    mode: str = "locked"
+    has_key: bool = False
+    is_open: bool = False
+
+    @request
+    def unlock(self, fully: bool) -> None:
+        require(self.mode == "locked")
+        self.mode = "free" if fully else "chained"
+        self.has_key = self.has_key or fully
+
+    @request
+    def push(self) -> None:
+        require(self.mode == "free")
+        self.is_open = True
+
+    @request
+    def jam(self) -> None:
+        require(self.mode == "free")
+        self.mode = "jammed"
+
+    @crash
+    def fail(self) -> None:
+        self.mode = "down"
+
+    @invariant
+    def safe(self) -> bool:
+        return self.has_key or not self.is_open
+"""
+LATCH = """
+def unlock(door, fully):
+    if door["mode"] == "locked":
+        door["mode"] = "free" if fully else "chained"
+        door["has_key"] |= fully
+
+def push(door):
+    door["is_open"] |= door["mode"] == "free"
+
+def jam(door):
+    if door["mode"] == "free":
+        door["mode"] = "jammed"
+
+def fail(door):
+    door["mode"] = "down"
+"""
+PORTER = """
+import latch
+from quorate.harness import Control, StepRefused
+
+class Session:
+    def __init__(self):
+        self.door = dict(mode="locked", has_key=False, is_open=False)
+
+    def apply(self, label, before, after):
+        if label.action == "push" and self.door["mode"] == "{mode}":
+            raise StepRefused
+        getattr(latch, label.action)(self.door, **dict(label.parameters))
+
+    def project(self):
+        return self.door
+
+    def close(self): ...
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+
+
+@pytest.mark.usefixtures("project")
+@pytest.mark.parametrize(("mode", "since"), [("chained", ["0.4"]), ("down", []), ("jammed", [])])
+def test_a_part_of_a_guard_in_the_adapter_is_named_if_it_matters(mode, since, tmp_path):
+    (tmp_path / "door.py").write_text(DOOR)
+    (tmp_path / "latch.py").write_text(LATCH)
+    (tmp_path / "adapter.py").write_text(PORTER.format(mode=mode))
+    result = api.conform("door.py", against="adapter.py:Adapter")
+    assert [guard.verdict.value for guard in result.evidence.result.guards] == ["kept"]
+    assert [x.since for x in result.doubts if x.kind.name == "UNTESTED_GUARD"] == since
