@@ -103,15 +103,17 @@ class OutsideRecord:
 
 @contextmanager
 def recording() -> Iterator[OutsideRecord]:
-    """Record the contacts within a block, also those of forks."""
+    """Record the contacts within a block, also those of forks. Broken claims outlast the block."""
     global _record
     outer = _record
-    _record = OutsideRecord()
+    _record = inner = OutsideRecord()
     try:
         with hearing_of_stalls(_note_stall):
             yield _record
     finally:
         _record = outer
+        for claim, actions in inner.broken_claims().items():
+            note_broken([claim], actions)
 
 
 def current_record() -> OutsideRecord | None:

@@ -65,7 +65,7 @@ class CaseSearch(Search, Generic[Tester]):
         runs = self.start.runs
         if work.plan.is_rationed:
             runs = [run.until(_BEGINNING) for run in runs]
-        awaits = self.tester._each(
+        awaits = self.tester.in_workers(
             lambda at: self._awaits(runs[at]), range(len(runs)), work.options.workers, work.deadline
         )
         return RunStates(self.start.instance, runs, awaits, seed, Assumptions.of(work.adapter))
@@ -82,5 +82,5 @@ class CaseSearch(Search, Generic[Tester]):
                     return
                 found.append(await awaits_of(driver, step))
 
-        self.tester._ran(OverlapCase(run.states[:1], (), ()), probe)
+        self.tester.run_case(OverlapCase(run.states[:1], (), ()), probe)
         return found

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.traces.differences import changed_values, visible_variables
+from quorate.traces.differences import changed_values, state_differences, visible_variables
 from quorate.traces.partial_states import IGNORE, Named
 
 TYPE_INVARIANT = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
@@ -55,11 +55,17 @@ def truths(
             yield ClaimTruth(name, holds, tuple(sorted(read - visible)))
 
 
-def broken_invariants(semantics: ObservableSemantics, state: State, shown: Named) -> list[str]:
-    """The invariants that hold in a state of the spec, and not in the code's state in its place."""
+def broken_claims(
+    semantics: ObservableSemantics, states: Sequence[State], shown: Named
+) -> list[str]:
+    """The claims that hold in a state or a step of the spec, but not with `shown` as its end."""
+    if not state_differences(dict(zip(semantics.variables, states[0], strict=True)), shown):
+        return []  # The code has not moved.
     names = (name for name in semantics.safety if not TYPE_INVARIANT.fullmatch(name))
-    broken = [truth.name for truth in truths(semantics, names, [state], shown) if truth.is_broken]
-    return [truth.name for truth in truths(semantics, broken, [state], {}) if truth.holds]
+    broken = [truth.name for truth in truths(semantics, names, states, shown) if truth.is_broken]
+    own = states[:1] if states[0] == states[-1] else states  # No claim forbids stuttering.
+    of_design = {truth.name for truth in truths(semantics, broken, own, {}) if not truth.holds}
+    return [name for name in broken if name not in of_design]
 
 
 def broken_claim_doubt(claim: str, when: str) -> Omission:

@@ -16,7 +16,7 @@ from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
-from .claims import broken_invariants
+from .claims import broken_claims
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks
@@ -115,13 +115,14 @@ class Judge:
             return self._judged(history, search)
         return found
 
-    def broken(self, expected: Named, shown: Named) -> list[str]:
-        """The invariants that hold in a state of the spec, but not in what code shows instead."""
-        if not state_differences(expected, shown):
+    def broken(self, expected: Sequence[Named], shown: Named) -> list[str]:
+        """The claims that hold in a state or a step of the spec, but not if it ends as `shown`."""
+        if not state_differences(expected[-1], shown):
             return []
         semantics = self._spec.semantics
-        state = state_like(semantics, tuple(expected[name] for name in semantics.variables))
-        return [] if state is None else broken_invariants(semantics, state, shown)
+        values = (tuple(named[name] for name in semantics.variables) for named in expected)
+        states = [state for x in values if (state := state_like(semantics, x)) is not None]
+        return broken_claims(semantics, states, shown) if states else []
 
     def can_leave(self, history: History, orders: Iterable[Sequence[Label]]) -> bool:
         """True if one of some orders of steps leaves the spec's types, after a history's path."""
@@ -225,7 +226,7 @@ class Judge:
         if not (fit.lost or fit.explanation.is_beyond):
             return ()
         shown = {name: value for name, value in observed.items() if name not in fit.lagging}
-        return tuple(broken_invariants(self._spec.semantics, fit.explanation.state, shown))
+        return tuple(broken_claims(self._spec.semantics, [fit.explanation.state], shown))
 
     def _is_sound(self, explanation: Explanation) -> bool:
         """False if the invariants need the record that an explanation leaves out."""

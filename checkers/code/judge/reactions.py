@@ -12,7 +12,7 @@ from quorate.language.values.core import State
 from quorate.traces.differences import changed_values, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
-from .claims import ClaimTruth, broken_invariants, truths
+from .claims import ClaimTruth, broken_claims, truths
 from .messages import only_lacks
 
 ASSERTION = "an assertion"
@@ -87,8 +87,9 @@ class StepJudge:
         return self._as_planned(shown) if is_as_planned else self._elsewhere(shown)
 
     def broken_off(self, reaction: Reaction, shown: Named, because: str = "") -> StepJudgement:
-        """Judge a state from which the spec cannot go on. The invariants must hold there too."""
-        names = broken_invariants(self.semantics, self.before, shown)
+        """Judge a state from which the spec cannot go on. The claims must hold there too."""
+        states = [self.before] if self.may_run_on else [self.before, self.before]
+        names = broken_claims(self.semantics, states, shown)
         broken = (ClaimTruth(name, holds=False) for name in names if name in self.claims)
         return StepJudgement(reaction, broken=next(broken, None), because=because)
 

@@ -16,7 +16,6 @@ from quorate.harness.event_loop.hosts import running_actor
 from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.schedule import CRASH
 from quorate.harness.event_loop.scheduler import TaskGroup
-from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
 from quorate.harness.history import CallerVariables
 from quorate.harness.user_errors import is_adapters_frame, is_foreign
@@ -38,6 +37,7 @@ from ..probes.probes import (
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.points import CrashPoints
 from ..runner.scheduled import LoneStep
+from ..runner.watching import CaseDriver
 
 _NO_HOST = ""
 
@@ -45,7 +45,7 @@ _NO_HOST = ""
 class DeclaredHosts:
     """A `Victim` of the hosts with some names."""
 
-    def __init__(self, driver: SessionDriver, names: Collection[str]) -> None:
+    def __init__(self, driver: CaseDriver, names: Collection[str]) -> None:
         self._driver = driver
         self._loop = driver.loop
         self._points: CrashPoints = driver.points
@@ -161,10 +161,11 @@ class _Stretch(NamedTuple):
 class HostProber:
     """Probes a step in a session that has come to the state before it."""
 
-    def __init__(self, driver: SessionDriver, step: OverlappingStep) -> None:
+    def __init__(self, driver: CaseDriver, step: OverlappingStep) -> None:
         self._driver = driver
         self._hosts = driver.loop.hosts
         self._servers = driver.loop.servers
+        self._step = step
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
         self._awaits: list[_Await] = []
@@ -187,6 +188,7 @@ class HostProber:
             await self._lone.run()
         self._end_stretch()
         ends = driver.loop.scheduler.now
+        await driver.follow(self._step)
         too_many = points is not None and points.has_too_many
         hosts = frozenset(self._have_run - {_NO_HOST})
         if case.is_of_restart:

@@ -24,7 +24,7 @@ from quorate.harness.history import Answer, Call, CallerVariables, Fault, Histor
 from quorate.harness.user_errors import error_line, is_adapters_frame
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import Node
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
@@ -235,7 +235,7 @@ class LostAnswerTester(CaseRunner):
         def is_last(found: LostAnswers) -> bool:
             return self.plan.fail_fast and bool(found.failed)
 
-        results = self._each(self._struck, cases, workers, Deadline(seconds), is_last)
+        results = self.in_workers(self._struck, cases, workers, Deadline(seconds), is_last)
         total = LostAnswers(is_late=len(results) < len(cases) and not is_last(results[-1]))
         for case, found in zip(cases, results, strict=False):
             total.count += found.count
@@ -257,7 +257,7 @@ class LostAnswerTester(CaseRunner):
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Try all commits of the saved step, since a change of the code may have moved them."""
         case = OverlapCase.of(trace)
-        (struck,) = self._each(self._struck, [case], 1, NO_DEADLINE)
+        struck = self._apart(self._struck, case)
         if struck.failed:
             found = self._shown_again(struck.failed[0].at(case))
             return found, self._group(found)
@@ -279,7 +279,7 @@ class LostAnswerTester(CaseRunner):
 
     def _state_after(self, trial: _Trial) -> Named:
         """Run a trial. Raises NondeterministicStep if it comes to no state."""
-        _, ending = self._ran(trial.case, trial.run)
+        _, ending = self.run_case(trial.case, trial.run)
         if trial.shown is None:
             raise NondeterministicStep(self._worded(ending) if ending else "it has no state")
         return trial.shown

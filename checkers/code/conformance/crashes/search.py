@@ -15,12 +15,11 @@ from quorate.harness.event_loop.moments import SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Event, History
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.display.glossary import steps_of_roles
@@ -37,6 +36,7 @@ from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import CaseRunner
+from ..runner.watching import CaseDriver
 from ..sampling.priorities import (
     CrashPlaces,
     CrashTrial,
@@ -131,7 +131,7 @@ class CrashTester(CaseRunner):
         else:
             cases = self._cases(states, most, seed)
             strike = self._struck_and_weighed if self.plan.fail_fast else self._struck
-            found = self._each(strike, cases, workers, Deadline(seconds), _is_decisive)
+            found = self.in_workers(strike, cases, workers, Deadline(seconds), _is_decisive)
             self._tried = list(zip(cases, found, strict=False))
             untried = 0 if any(map(_is_decisive, found)) else len(cases) - len(found)
         results = _without_wrong_guesses(self._tried)
@@ -192,7 +192,7 @@ class CrashTester(CaseRunner):
         while trials := self._waiting[: most - len(self._tried)]:
             if self._tried and (deadline.is_over or self.has_paused):
                 return len(trials)
-            found = self._each(self._struck_at, trials, workers, deadline, ends_round)
+            found = self.in_workers(self._struck_at, trials, workers, deadline, ends_round)
             self._tried += zip((case for case, _ in trials), found, strict=False)
             del self._waiting[: len(found)]
             if found[-1].decisive:
@@ -253,7 +253,7 @@ class CrashTester(CaseRunner):
         (case,) = self.cases
         saved = (moment.callees for moment in self._probe.moments if moment.at == case.moment)
         callees = next(saved, frozenset[str]())
-        (struck,) = self._each(self._struck, [case], 1, NO_DEADLINE)
+        struck = self._apart(self._struck, case)
         own = (run for run in struck.runs if run.callees <= callees)
         runs = [(run.placed(case), run) for run in own]
         harmless = self._harmless(runs)
@@ -264,13 +264,13 @@ class CrashTester(CaseRunner):
         super().prepare(trace)
         (case,) = self.cases
         self._probe = self._probed_apart(case)
-        (is_unguarded,) = self._each(self._relies_on_guard, [case], 1, NO_DEADLINE)
+        is_unguarded = self._apart(self._relies_on_guard, case)
         moments = [] if is_unguarded else sorted(moment.at for moment in self._probe.moments)
         later = (moment for moment in moments if case.moment and moment >= case.moment)
         self.cases = [replace(case, moment=next(later, Moment()))]
 
     def _probed_apart(self, case: OverlapCase) -> StepProbe:
-        ((probe, _),) = self._each(self._probed, [case], 1, NO_DEADLINE)
+        probe, _ = self._apart(self._probed, case)
         return probe or StepProbe(inferred=InferredNode())
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
@@ -297,7 +297,7 @@ class CrashTester(CaseRunner):
         step, *then = self._paths.lane(case.states[-1], (case.steps[0], *case.then))
         has_hosts = False
 
-        async def probe(driver: SessionDriver) -> StepProbe:
+        async def probe(driver: CaseDriver) -> StepProbe:
             nonlocal has_hosts
             if has_hosts or driver.loop.hosts.lives:
                 return await HostProber(driver, step).for_fault(case, then)
@@ -305,8 +305,8 @@ class CrashTester(CaseRunner):
             has_hosts = bool(driver.loop.hosts.lives)
             return inferred
 
-        found = self._ran(case, probe)
-        return self._ran(case, probe) if has_hosts else found
+        found = self.run_case(case, probe)
+        return self.run_case(case, probe) if has_hosts else found
 
     def _struck_at(self, trial: CrashTrial) -> _StruckStep:
         case, places = trial
@@ -365,18 +365,19 @@ class CrashTester(CaseRunner):
         """True if only the first step enables a second, and the code takes that one unasked."""
         if not case.lanes[1:] or self._paths.taken(case.states[-1], case.steps[1:]):
             return False
-        _, second = self._paths.lane(case.states[-1], case.steps)
+        (_, start, _), second = self._paths.lane(case.states[-1], case.steps)
 
-        async def is_guarded(driver: SessionDriver) -> bool:
+        async def is_guarded(driver: CaseDriver) -> bool:
             before = await driver.shown()
             try:
                 await driver.step(*second, expected=second.before)
                 is_ignored = not self._judge.returns(second.label.action)
             except Exception as error:  # noqa: BLE001 - a step that is forbidden may raise anything
                 is_ignored = isinstance(error, StepRefused)
-            return is_ignored and await driver.shown() == before
+            driver.judge(second._replace(before=start, after=start), shown := await driver.shown())
+            return is_ignored and shown == before
 
-        return not self._ran(case, is_guarded)[0]
+        return not self.run_case(case, is_guarded)[0]
 
     def _with_each_loss(
         self, case: OverlapCase, callees: frozenset[str], struck: _StruckStep
@@ -385,7 +386,7 @@ class CrashTester(CaseRunner):
         for loss in count():
             begun = list[FaultTrial]()
             test = partial(self._test, replace(case, loss=loss), begun=begun.append)
-            is_judged, ending = self._ran(case, test)
+            is_judged, ending = self.run_case(case, test)
             struck.doubts.extend(_dated(doubt, case) for trial in begun for doubt in trial.doubts)
             if begun and begun[-1].is_void:
                 return
@@ -414,7 +415,7 @@ class CrashTester(CaseRunner):
     async def _test(
         self,
         case: OverlapCase,
-        driver: SessionDriver,
+        driver: CaseDriver,
         begun: Callable[[FaultTrial], None] = lambda _: None,
     ) -> bool:
         trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)

@@ -17,7 +17,7 @@ from quorate.harness.event_loop.frames import innermost_line
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.harness.event_loop.sessions import SessionDriver, StepBlocked
+from quorate.harness.event_loop.sessions import StepBlocked
 from quorate.harness.event_loop.sqlite_locks import is_locked
 from quorate.harness.history import (
     Answer,
@@ -52,6 +52,7 @@ from ..runner.scheduled import (
     lane_name,
     observed,
 )
+from ..runner.watching import CaseDriver
 from ..sampling.states import steered_actions
 from .declared import DeclaredHosts
 
@@ -93,7 +94,7 @@ class FaultTrial(ABC):
     subjects: TrialSubjects
     case: OverlapCase
     probe: StepProbe
-    driver: SessionDriver
+    driver: CaseDriver
     is_void: bool = False
     doubts: list[Omission] = field(default_factory=list)
 
@@ -542,8 +543,11 @@ class Cancellation(FaultTrial):
             await self.driver.step(*step, expected=step.before)
         except StepBlocked as blocked:
             self._diverge(f"and then {step_text(step.label)} is blocked: {blocked}")
+            return
         except StepRefused:
             pass
+        caller = self.probe.caller
+        await self.driver.look(step, is_alone=False, lagging=caller.before | caller.after)
 
 
 def _value_text(found: FieldDiff, adverb: str) -> str:

@@ -71,7 +71,8 @@ class GuardDriver:
         failure = self._follow(run)
         first = self.asked
         has_refused = any(step.reaction is Reaction.REFUSED for step in first[:-1])
-        if has_refused and (failure or first[-1].is_surprising):
+        has_broken = any(step.seen and step.seen.broken for step in first[-1:])
+        if has_refused and (failure or has_broken or first[-1].is_surprising):
             self.close()
             failure = self._follow(run)
             if not (failure or self.asked[-1].is_surprising):

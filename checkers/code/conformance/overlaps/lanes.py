@@ -14,7 +14,7 @@ from quorate.harness.adapter import NondeterministicStep, StepRefused
 from quorate.harness.event_loop.moments import StepMoments
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.harness.event_loop.sessions import LATE, SessionDriver, process_name
+from quorate.harness.event_loop.sessions import LATE, process_name
 from quorate.harness.event_loop.threaded.threads import actor
 from quorate.harness.history import (
     Answer,
@@ -25,10 +25,11 @@ from quorate.harness.history import (
     ProcessesEnd,
     Refusal,
 )
-from quorate.harness.lockstep.session_run import is_passive
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_omission
 from quorate.harness.user_errors import raised_by_code
 from quorate.language.declare.processes import move_of
+from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
@@ -50,6 +51,7 @@ from ..runner.scheduled import (
     observed,
     until,
 )
+from ..runner.watching import CaseDriver
 
 DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
@@ -63,7 +65,7 @@ class LaneRun:
 
     subjects: TrialSubjects
     case: OverlapCase
-    driver: SessionDriver
+    driver: CaseDriver
 
     def __post_init__(self) -> None:
         self._paths = self.subjects.paths
@@ -80,12 +82,23 @@ class LaneRun:
     async def one_by_one(self, order: Sequence[OverlappingStep]) -> bool:
         """Take the steps in an order, without overlap, and observe the state after each."""
         state = self.case.states[-1]
+        is_real = True  # The world delivers no unsent message, and has no forbidden fault.
         for step in order:
             (true,) = self._paths.lane(state, [step.label])
             expected = step.before if true.before == true.after else true.after
-            await self._take(step.label, partial(self.driver.step, *step, expected=expected))
-            state = next((after for _, after in self._paths.taken(state, [step.label])), state)
-            self.history.add(Observation(await self.driver.shown()))
+            if taken := self._paths.taken(state, [step.label]):
+                _, state = taken[0]
+            elif step.label.kind in (Kind.DELIVER, *BY_ENVIRONMENT):
+                is_real = False
+            try:
+                await self._take(step.label, partial(self.driver.step, *step, expected=expected))
+            except Exception:
+                if is_real:
+                    await self.driver.look(true)
+                raise
+            self.history.add(Observation(shown := await self.driver.shown()))
+            if is_real:
+                self.driver.judge(true, shown)
         return True
 
     async def _take(self, label: Label, take: Callable[[], Awaitable[Any]]) -> None:
@@ -156,6 +169,8 @@ class LaneRun:
         if self._is_void or (self._time_out is not None and self._errors):
             self.is_interrupted = False
             driver.loop.scheduler.is_trivial = True
+            if all(task.done() for task in tasks):
+                await driver.look(self._paths.lanes(case)[0][0], is_alone=False)
         else:
             await self._conclude(is_done=all(task.done() for task in tasks))
         return tasks

@@ -14,11 +14,9 @@ from quorate.harness.assumptions import is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
-from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
-from quorate.harness.outside import note_broken
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -31,11 +29,12 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
-from ..probes.probes import StepMoment, projected
+from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
 from ..runner.scheduled import ADAPTER, CaseRunner
+from ..runner.watching import CaseDriver
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import SampledStates, sampled, spread
@@ -147,7 +146,7 @@ class OverlapTester(CaseRunner):
         if restart not in search.early:
             pairs = (pair for pair in search.pairs if pair.steps[0].action == restart)
             others = {pair.steps[1].action: replace(pair, moment=case.moment) for pair in pairs}
-            gates = self._each(self._has_gate, [case, *others.values()], 1, NO_DEADLINE)
+            gates = self.in_workers(self._has_gate, [case, *others.values()], 1, NO_DEADLINE)
             doubt = OmissionKind.EARLY_STEP.of(f"{step} during {restart}")
             search.early[restart] = None if any(gates) else doubt
         return search.early[restart] is not None
@@ -160,7 +159,7 @@ class OverlapTester(CaseRunner):
         deadline: Deadline | None = None,
         is_last: Callable[[T], bool] = lambda _: False,
     ) -> list[T]:
-        found = self._each(
+        found = self.in_workers(
             work, cases, search.options["workers"], deadline or search.deadline, is_last
         )
         search.is_late |= len(found) < len(cases) and not is_last(found[-1])
@@ -313,7 +312,7 @@ class OverlapTester(CaseRunner):
                 search.is_late |= search.deadline.is_over and found.schedules < runs
                 return found
             if not self._is_too_early(search, case):
-                if why := self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
+                if why := self._apart(partial(self._fair, every=True), case):
                     return found
                 search.leave_out((x for x in self.cases if x.actions == case.actions), repeat(why))
             self.cases = [other for other in self.cases if other.actions != case.actions]
@@ -347,7 +346,7 @@ class OverlapTester(CaseRunner):
         (case,) = self.cases
         if group is None or case.strict or not case.is_of_restart:
             return found, group
-        (meetings,) = self._each(self._meetings, [case], 1, NO_DEADLINE)
+        meetings = self._apart(self._meetings, case)
         if any(meeting.is_shown for _, meeting in meetings or () if meeting.moment == case.meeting):
             return found, group
         return Interleaving(schedules=1, different=1), None
@@ -407,23 +406,6 @@ class OverlapTester(CaseRunner):
                 found = _Skipped(label, words)
         return found
 
-    def _watch(self, driver: SessionDriver, step: OverlappingStep) -> None:
-        """Have the invariants judged after a step that is no part of a history."""
-        if not driver.loop.servers.is_used:  # There, each look takes round trips.
-            shown = projected(driver.session)
-            note_broken(self._judge.broken(step.after, shown), step.label.action)
-
-    def _watch_order(self, case: OverlapCase, labels: Sequence[Label], history: History) -> None:
-        """Have the invariants judged after each step, up to one that the world would not take."""
-        state = case.states[-1]
-        looks = (event for event in history.events if isinstance(event, Observation))
-        for label, look in zip(labels, looks, strict=False):
-            if taken := self._paths.taken(state, [label]):
-                state = taken[0][1]
-            elif label.kind in (Kind.DELIVER, *BY_ENVIRONMENT):
-                return
-            note_broken(self._judge.broken(self._paths.named(state), look.state), label.action)
-
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
         firsts = [lane[0] for lane in case.lanes]
@@ -448,14 +430,14 @@ class OverlapTester(CaseRunner):
 
     # -- in the workers ----------------------------------------------------------------------------
 
-    async def _moments(self, case: OverlapCase, driver: SessionDriver) -> list[StepMoment]:
+    async def _moments(self, case: OverlapCase, driver: CaseDriver) -> list[StepMoment]:
         """Take the first step, and return its moments."""
         (first,) = self._paths.lane(case.states[-1], case.steps[:1])
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
         moments = (await StepProber(driver, first, restored).for_overlap()).moments
-        self._watch(driver, first)
+        await driver.follow(first)
         return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
 
     def _first_moments(self, case: OverlapCase) -> list[StepMoment] | _Skipped:
@@ -465,15 +447,15 @@ class OverlapTester(CaseRunner):
         """A case for each moment of the first step, with the awaits that meet in it."""
         (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
 
-        async def probe(driver: SessionDriver) -> list[tuple[Hashable, OverlapCase]]:
+        async def probe(driver: CaseDriver) -> list[tuple[Hashable, OverlapCase]]:
             moments = self._open_moments(case, await self._moments(case, driver))
             awaits: Hashable = None
             if moments and second.before == first.after:
                 awaits = tuple(
                     x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
                 )
-                if second.before != second.after:
-                    self._watch(driver, second)
+                if self._paths.taken(case.states[-1], case.steps[:2])[1:]:
+                    await driver.follow(second)
             return [
                 (
                     (case.kinds, moment.awaits, moment.is_repeat, awaits),
@@ -485,11 +467,9 @@ class OverlapTester(CaseRunner):
         return self._probed(case, probe)
 
     def _probed(
-        self, case: OverlapCase, probe: Callable[[SessionDriver], Awaitable[list[T]]]
+        self, case: OverlapCase, probe: Callable[[CaseDriver], Awaitable[list[T]]]
     ) -> list[T] | _Skipped:
-        self._on_way = self._watch
-        found, ending = self._ran(case, probe)
-        self._on_way = None
+        found, ending = self.run_case(case, probe)
         if found is None and ending is not None and ending.signature != BLOCKS:
             return _Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
         return found or []
@@ -501,17 +481,17 @@ class OverlapTester(CaseRunner):
             partial(is_gated, restart, step, at)
             for at in (Moment(), Moment(number=1), case.meeting)
         )
-        return any(self._ran(case, probe)[0] for probe in probes)
+        return any(self.run_case(case, probe)[0] for probe in probes)
 
     def _judged(self, case: OverlapCase) -> tuple[OverlapCase | _Skipped, bool]:
         """Run a case without delays. Return it as it can be judged, and True if it fails."""
-        is_interrupted, ending = self._ran(case, partial(self._test, case))
+        is_interrupted, ending = self.run_case(case, partial(self._test, case))
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
             return replace(self._with_sight(case), is_interrupted=bool(is_interrupted)), False
         fair = self._fair(replace(case, fails_in_adapter=ending.raised_by == ADAPTER), every=True)
         if not fair or fair.strict == case.strict:
             return fair, True
-        return fair, self._ran(fair, partial(self._test, fair))[1] is not None
+        return fair, self.run_case(fair, partial(self._test, fair))[1] is not None
 
     def _fails(self, case: OverlapCase) -> bool:
         return self._judged(case) == (case, True)
@@ -528,10 +508,11 @@ class OverlapTester(CaseRunner):
             taken = self._paths.taken(case.states[-1], (step.label for step in order))
             if every or len(taken) < len(order):
                 runs = list[LaneRun]()
-                done, ending = self._ran(case, partial(self._one_by_one, case, order, runs.append))
+                done, ending = self.run_case(
+                    case, partial(self._one_by_one, case, order, runs.append)
+                )
                 history = runs[0].history if runs else self._paths.history(case)
                 if not done or ending or not self._judge.judge(replace(history, strict=False)):
-                    self._watch_order(case, [step.label for step in order], history)
                     return self._skipped(case, [step.label for step in order], history)
                 case = replace(case, strict=case.strict and bool(self._judge.judge(history)))
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
@@ -550,12 +531,12 @@ class OverlapTester(CaseRunner):
         case: OverlapCase,
         order: Sequence[OverlappingStep],
         begun: Callable[[LaneRun], None],
-        driver: SessionDriver,
+        driver: CaseDriver,
     ) -> bool:
         begun(run := LaneRun(self._subjects, case, driver))
         return await run.one_by_one(order)
 
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> bool:
+    async def _test(self, case: OverlapCase, driver: CaseDriver) -> bool:
         """Return True if a step was interrupted."""
         run = LaneRun(self._subjects, case, driver)
         driver.loop.scheduler.fault_free = False

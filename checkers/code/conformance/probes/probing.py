@@ -40,6 +40,7 @@ from quorate.traces.formatting import show
 
 from ..runner.cases import OverlapCase, OverlappingStep, client
 from ..runner.scheduled import LoneStep
+from ..runner.watching import CaseDriver
 from .power_loss import FileUse, OwnedFiles
 from .probes import (
     CONTAINERS,
@@ -79,7 +80,7 @@ class StepProber:
     If it is a restart, `restored` are the variables that both it and the crash change.
     """
 
-    driver: SessionDriver
+    driver: CaseDriver
     step: OverlappingStep
     restored: Collection[str] = ()
     _moments: list[StepMoment] = field(default_factory=list)
@@ -191,6 +192,7 @@ class StepProber:
             await self._lone.run()
         self._frames.clear()  # Their variables may hold locks, as a cursor does.
         ends = driver.loop.scheduler.now
+        await driver.follow(self.step)
         writers = self._writers()
         too_many = self._has_skipped or (driver.points is not None and driver.points.has_too_many)
         if case.is_of_restart:

@@ -26,6 +26,7 @@ from quorate.harness.lockstep.setup import SessionSetup
 from quorate.harness.lockstep.torn_steps import ends_after_crash
 from quorate.harness.outside import note_broken
 from quorate.language.instance import Instance
+from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
 from quorate.language.retries import AutoCapacityEvaluator
@@ -38,6 +39,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, stored
 
 from ...judge import Judge
+from ...judge.keys import Undecidable
 from .runs import AllowedStep, ForbiddenStep, KeyedStep, ProposedStep
 from .timeouts import StopReason, run_with_timeouts
 
@@ -82,6 +84,7 @@ class Runner:
         self.steps = 0
         self.tears = 0
         self._flaws = flaws
+        self._failure: ReplayStopped | None = None  # of the step whose claims are being judged
         self._judge = cache(lambda: Judge(observable(instance)))
         self._actions = instance.ir.actions
         self._is_passive = is_passive(instance.ir)
@@ -110,7 +113,9 @@ class Runner:
         )
 
     def stuck(self) -> ReplayStopped:
-        """The failure of the call that does not return."""
+        """The failure of the call that does not return, or of the step that has left it stuck."""
+        if self._failure is not None:
+            return self._failure
         if raised := self.session.background.raised():
             return ReplayStopped(Outcome.RAISED, raised)
         seconds = counted(self.setup.patience, "second")
@@ -162,7 +167,7 @@ class Runner:
             for step in steps:
                 if self.given_up:
                     break
-                last = self._step(session, step)
+                last = self._judged_step(session, step)
             else:
                 phase = RunPhase.PENDING
                 self._finish(session, last, waits=waits)
@@ -197,51 +202,67 @@ class Runner:
         if self.session.has_session:
             self.session.close()
 
+    def _judged_step(self, session: SessionRun, step: ProposedStep) -> Named | None:
+        """Have the claims judged unless a step agrees, since a stage may excuse anything else."""
+        try:
+            last = self._step(session, step)
+        except ReplayStopped as stopped:
+            if stopped.differences or stopped.outcome is not Outcome.INCONCLUSIVE:  # It has ended.
+                self._failure = stopped
+                self._judge_claims(step)
+                self._failure = None
+            raise
+        except (Undecidable, CapacityLimitReached):
+            self._judge_claims(step)
+            raise
+        if last is None and isinstance(step, ForbiddenStep):
+            self._judge_claims(step)
+        return last
+
     def _step(self, session: SessionRun, step: ProposedStep) -> Named | None:
         """Take a step. Return the state in which the code then is, if the spec has just one."""
         self.session = session
         match step:
             case AllowedStep(label, before, after, torn_from):
                 self.steps += 1
-                try:
-                    session.step(label, before, after)
-                except ReplayStopped as stopped:
-                    if stopped.differences or stopped.outcome is Outcome.STEP_REFUSED:
-                        self._judge_claims(label, after)
-                    raise
+                session.step(label, before, after)
                 if torn_from is not None:
                     self._tear(session, torn_from, label)
                 return after
             case ForbiddenStep(label, before, is_allowed, refusals):
                 is_ignored = session.attempt(label, before, is_allowed)
                 refusals[label.action] += is_ignored
-                if not is_ignored:
-                    self._judge_claims(label, before)
                 return before if is_ignored else None
             case KeyedStep():
                 self.steps += 1
                 self._step_of_key(session, step)
                 return None
 
-    def _judge_claims(self, label: Label, expected: Named) -> None:
-        """Have the invariants judged where the code has left the spec, which a stage may excuse."""
+    def _judge_claims(self, step: ProposedStep) -> None:
         with suppress(ReplayStopped, UsageError):
-            note_broken(self._judge().broken(expected, self.session.project()), label.action)
+            if isinstance(step, KeyedStep):
+                moves = list(zip(step.before, self._views(step), strict=True))
+            else:
+                moves = [(step.before, self.session.project())]
+            for before, shown in moves:
+                after = step.after if isinstance(step, AllowedStep) else before
+                note_broken(self._judge().broken([before, after], shown), step.label.action)
 
     def _step_of_key(self, session: SessionRun, step: KeyedStep) -> None:
         session.select_key(step.key)
-        session.take(step.label, step.before, step.after)
+        session.take(step.label, step.before[step.key], step.after)
         if effects := session.effects():
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason)
         result = session.result
+        step.judge(list(self._views(step)), result)
+
+    def _views(self, step: KeyedStep) -> Iterator[Named]:
         is_copied = self.setup.adapter.control is Control.SCHEDULED
-        views = []
-        for key in range(step.keys):
-            session.select_key(key)
-            view = session.project()  # It may fill the same containers for the next key.
-            views.append(view if is_copied else deepcopy(dict(view)))
-        step.judge(views, result)
+        for key in range(len(step.before)):
+            self.session.select_key(key)
+            view = self.session.project()  # It may fill the same containers for the next key.
+            yield view if is_copied else deepcopy(dict(view))
 
     def _tear(self, session: SessionRun, state: State, struck: Label) -> None:
         crashes = (label for label, _ in self._spec_steps(state, Kind.CRASH))

@@ -33,12 +33,11 @@ class ForbiddenStep(NamedTuple):
 
 
 class KeyedStep(NamedTuple):
-    """A step of one of so many `keys`. `judge` gets the states of all of them, and its result."""
+    """A step of one key. `before` has the states of all keys, and `judge` gets their new ones."""
 
     key: int
-    keys: int
     label: Label
-    before: Named
+    before: Sequence[Named]
     after: Named
     judge: Callable[[Sequence[Named], object], None]
 

@@ -73,6 +73,7 @@ from ..result import Divergence, DivergenceGroup, campaign_meta
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
 from .trust import TrustedSteps
+from .watching import CaseDriver, way_table
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -138,7 +139,7 @@ class CaseRunner(ABC):
             self.adapter, self.instance, self._judge, self._paths, self._trusted
         )
         self._deadline = NO_DEADLINE
-        self._on_way: Callable[[SessionDriver, OverlappingStep], None] | None = None
+        self._agreed = way_table()
         self.share = 1.0
         self.has_paused = False
         self.was_interrupted = False
@@ -162,7 +163,7 @@ class CaseRunner(ABC):
         self.has_paused = False
 
     @abstractmethod
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
+    async def _test(self, case: OverlapCase, driver: CaseDriver) -> object:
         """Run a case in a session that has come to its state. End the run if it fails."""
 
     @abstractmethod
@@ -181,10 +182,14 @@ class CaseRunner(ABC):
         return self.cases[schedule.seed % SEEDS % len(self.cases)]
 
     async def _in_session(
-        self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[object]]
+        self,
+        case: OverlapCase,
+        work: Callable[[CaseDriver], Awaitable[object]],
+        *,
+        looks: bool = False,
     ) -> None:
         """Start a session, take it to the state of a case, and work there."""
-        driver = SessionDriver(loop := _loop())
+        driver = CaseDriver(loop := _loop(), self._judge, self._agreed if looks else None)
         loop.hidden = asyncio.current_task()
         loop.scheduler.fault_free = True
         loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
@@ -195,15 +200,12 @@ class CaseRunner(ABC):
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
             if loop.servers.is_used or not sys.modules.keys().isdisjoint(DATABASE_LIBRARIES):
-                await (
-                    driver.shown()
-                )  # It shows if `project` waits, and drivers get to know servers.
+                await driver.shown()  # It shows if `project` waits, and lets drivers connect.
             for step in self._paths.steps(case.states, case.labels):
                 await driver.step(*step)
-                if self._on_way is not None:
-                    self._on_way(driver, step)
                 if step.label.kind is Kind.CRASH:  # It has lost nothing.
                     loop.files.disk.settle(lambda _: True)
+                await driver.follow(step)
             await work(driver)
         except NondeterministicStep as error:
             not_controlled(loop, error)
@@ -219,16 +221,20 @@ class CaseRunner(ABC):
             if not (case.fault or blame_adapter(driver, error)):
                 raise
 
-    def _ran(
-        self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[T]]
+    def run_case(
+        self, case: OverlapCase, work: Callable[[CaseDriver], Awaitable[T]], *, looks: bool = True
     ) -> tuple[T | None, AbortReason | None]:
-        """Work in the state of a case without delays. Return the result, and how the run ended."""
+        """Work in the state of a case without delays. Return the result, and how the run ended.
+
+        If the looks on the way have taken virtual time, the work gets another run without them.
+        """
         found: list[T] = []
 
-        async def keep(driver: SessionDriver) -> None:
-            found.append(await work(driver))
+        async def keep(driver: CaseDriver) -> None:
+            if not driver.has_taken_time:
+                found.append(await work(driver))
 
-        program = partial(self._in_session, case, keep)
+        program = partial(self._in_session, case, keep, looks=looks)
         limit = min(_RUN, max(self._deadline.remaining, _LAST_RUN))
         ending = run(
             program,
@@ -238,12 +244,14 @@ class CaseRunner(ABC):
             preemptive=self._threaded,
         ).ending
         gc.collect(0)
+        if looks and not (found or ending):
+            return self.run_case(case, work, looks=False)
         if ending is not None:
             self._failed[0] = True
         _raise_if_ours(ending)
         return next(iter(found), None), ending
 
-    def _each(
+    def in_workers(
         self,
         work: Callable[[T], R],
         items: Sequence[T],
@@ -294,7 +302,7 @@ class CaseRunner(ABC):
                     wrap_all_locks_once()  # The campaign has done it, for all its forks.
                 elif self._threaded:
                     wrap_all_locks()
-                gc.disable()  # `_ran` collects at fixed points
+                gc.disable()  # `run_case` collects at fixed points
                 gc.freeze()
                 return list(results(first))
 
@@ -315,6 +323,10 @@ class CaseRunner(ABC):
             raise KeyboardInterrupt
         return found
 
+    def _apart(self, work: Callable[[OverlapCase], R], case: OverlapCase) -> R:
+        """Work on one case in another process, whatever the time."""
+        return self.in_workers(work, [case], 1, NO_DEADLINE)[0]
+
     def _shortened(self, case: OverlapCase, fails: Callable[[OverlapCase], bool]) -> OverlapCase:
         """Leave out steps on the way to a case, for as long as it fails."""
         if self.was_interrupted:
@@ -331,7 +343,7 @@ class CaseRunner(ABC):
             return shrinking(steps.value + len(case.steps))
 
         work = partial(shrink, tried=tried)
-        (labels,) = self._each(work, [case.labels], 1, NO_DEADLINE, status=status)
+        (labels,) = self.in_workers(work, [case.labels], 1, NO_DEADLINE, status=status)
         return self._paths.after(case, labels) or case
 
     def _shown_again(self, case: OverlapCase) -> Interleaving:

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.api import conform
 from quorate.harness import Control
-from quorate.language import Node, Nodes, Spec, request, timeout
+from quorate.language import Node, Nodes, Spec, invariant, request, timeout
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.servers.fixtures import database, intercepted
 
@@ -92,3 +92,51 @@ def test_a_lease_is_given_back_after_it_has_run_out(database, give_back, status)
     result = conform(Lease, {"clients": 2}, against=Adapter(), workers=1, **options)
     assert result.status == status, str(result)
     assert ("run_out() and take(" in " ".join(str(result).split())) == bool(status)
+
+
+class SoundLease(Lease):
+    is_damaged: bool = False
+
+    @invariant
+    def sound(self) -> bool:
+        return not self.is_damaged
+
+
+class DamagedByPause(Session):
+    is_damaged = False
+
+    async def apply(self, label, before, after):
+        try:
+            return await super().apply(label, before, after)
+        except psycopg.Error:
+            self.is_damaged = True
+            raise
+
+    def project(self):
+        return {**super().project(), "is_damaged": self.is_damaged}
+
+
+class DamagedOnTheWay(DamagedByPause):
+    """Any later step mends the damage of the first, so no overlap ends with it."""
+
+    steps = 0
+
+    async def apply(self, label, before, after):
+        self.steps += 1
+        self.is_damaged = self.steps == 1
+        return await Session.apply(self, label, before, after)
+
+
+@pytest.mark.parametrize("session", [DamagedByPause, DamagedOnTheWay])
+def test_a_claim_that_breaks_outside_the_judged_overlaps_is_named(database, session):
+    url = database(SCHEMA)
+
+    class Adapter:
+        control = Control.SCHEDULED
+
+        def start(self, parameters, flaws):
+            return session(url, [IMPATIENT, CHECK, END + MINE])
+
+    options = {"stages": ["overlaps"], "schedules": 12, "time_limit": 600}
+    result = conform(SoundLease, {"clients": 2}, against=Adapter(), workers=1, **options)
+    assert "sound was false in the code's own state" in [x.subject for x in result.doubts]

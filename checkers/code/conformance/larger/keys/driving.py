@@ -102,9 +102,9 @@ class KeyDriver:
             step = next((step for step in options if step.label == label), options[0])
             assert not isinstance(step.target, Trap)
             self.taken.append((key, step.label))
-            before = judge.named(self._keys[key][0].last)
+            before = [judge.named(own[0].last) for own in self._keys]
             after = judge.named(step.target)
-            yield KeyedStep(key, walk.keys, step.label, before, after, self._judge_last)
+            yield KeyedStep(key, step.label, before, after, self._judge_last)
 
     def _judge_last(self, views: Sequence[Named], result: object) -> None:
         key, label = self.taken[-1]
