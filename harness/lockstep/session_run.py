@@ -122,6 +122,10 @@ class ReplayStopped(Exception):
         self.differences = differences
         self.partly = partly
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A copy has no `error`, which keeps the session alive and may not leave its process."""
+        return ReplayStopped, (self.outcome, self.reason_parts), {**vars(self), "error": None}
+
 
 class CallExecutor(Protocol):
     """An executor for the methods of a session."""

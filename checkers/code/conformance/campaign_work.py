@@ -17,7 +17,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import stored
 
 from ..stages import CampaignCounts, CampaignStage
-from .campaign_plan import CampaignPlan, Part
+from .campaign_plan import CampaignPlan, Part, Work
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily
 from .result import Conformance, DivergenceGroup
 
@@ -155,6 +155,8 @@ class Search(ABC):
     @classmethod
     def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
         """The instances in which a part has something to do."""
+        if part.work in (Work.TRANSITIONS, Work.LARGER):
+            return [work.whole]
         return work.larger if part.is_in_larger else work.small
 
     @abstractmethod

@@ -9,7 +9,7 @@ from functools import cached_property, lru_cache, partial
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import PropertyKind
+from quorate.language.ir.nodes import Kind, PropertyKind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
@@ -112,15 +112,15 @@ class SpecGraph:
     def _state(self, number: int) -> Named:
         return dict(zip(self.names, self.values(number), strict=True))
 
-    def _steps(self, state: int) -> Iterator[tuple[Label, int]]:
-        return zip(self.labels(state), self.graph.targets(state), strict=True)
+    def steps(self, state: int, kind: Kind | None) -> Iterator[tuple[Label, int]]:
+        """The steps of a kind, or of any, out of a state."""
+        every = zip(self.labels(state), self.graph.targets(state), strict=True)
+        return (step for step in every if kind in (None, step[0].kind))
 
     def like(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of the steps that may happen in place of this one; see `UNAIMED`."""
         if label.kind in UNAIMED:
-            yield from (
-                self.state(to) for other, to in self._steps(state) if other.kind is label.kind
-            )
+            yield from (self.state(to) for _, to in self.steps(state, label.kind))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.

@@ -13,7 +13,7 @@ from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.evidence.verdict import NO_CODE, RecordReader
 from quorate.harness.lockstep.coverage import pending_work
-from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
+from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts, ReplayStopped
 from quorate.harness.replay import IMPLEMENTATION, SPEC
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
@@ -24,6 +24,7 @@ from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.differences import FieldDiff, unified
 from quorate.traces.partial_states import Named
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 
 from ..stages import CampaignStage
@@ -499,4 +500,22 @@ def campaign_meta(instance: Instance, note: str) -> TraceMeta:
         engine="conform",
         processes=instance.processes,
         note=note,
+    )
+
+
+def campaign_trace(instance: Instance, run: SpecRun, note: str, **meta: Any) -> Trace:
+    """A run with that header, and further fields of it."""
+    names = tuple(variable.name for variable in instance.ir.variables)
+    return Trace(names, run.states, run.labels, replace(campaign_meta(instance, note), **meta))
+
+
+def divergence_of(stopped: ReplayStopped, state: State, label: Label | None) -> Divergence:
+    """The divergence of a run that was stopped in a step out of a state, or at its start."""
+    return Divergence(
+        state=state,
+        label=label,
+        outcome=stopped.outcome,
+        reason=stopped.reason,
+        differences=stopped.differences,
+        reason_parts=stopped.reason_parts,
     )

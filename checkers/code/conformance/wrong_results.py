@@ -2,32 +2,22 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from quorate.harness.lockstep.result_record import WrongResult
-from quorate.harness.lockstep.session_run import ReasonParts
+from quorate.harness.lockstep.session_run import ReasonParts, ReplayStopped
 from quorate.language.instance import Instance
-from quorate.traces.trace import Outcome, Trace
+from quorate.traces.spec_run import SpecRun
+from quorate.traces.trace import Outcome
 
-from .result import Divergence, DivergenceGroup, campaign_meta
+from .result import DivergenceGroup, campaign_trace, divergence_of
 
 
 def result_group(wrong: WrongResult, instance: Instance) -> DivergenceGroup:
     """The divergence of a wrong result. `instance` is the spec in any size."""
     run = wrong.run
-    meta = replace(
-        campaign_meta(instance, wrong.reason),
-        parameters=run.parameters,
-        keys=run.keys,
-        needs_result=True,
+    own = SpecRun(run.states, run.labels)
+    trace = campaign_trace(
+        instance, own, wrong.reason, parameters=run.parameters, keys=run.keys, needs_result=True
     )
-    first = Divergence(
-        state=run.states[-2],
-        label=wrong.label,
-        outcome=Outcome.STATE_MISMATCH,
-        reason=wrong.reason,
-        differences=wrong.differences,
-        reason_parts=ReasonParts(wrong.reason, only_states=True),
-    )
-    names = tuple(variable.name for variable in instance.ir.variables)
-    return DivergenceGroup(first, 1, Trace(names, run.states, run.labels, meta))
+    parts = ReasonParts(wrong.reason, only_states=True)
+    stopped = ReplayStopped(Outcome.STATE_MISMATCH, parts, wrong.differences)
+    return DivergenceGroup(divergence_of(stopped, run.states[-2], wrong.label), 1, trace)

@@ -13,11 +13,7 @@ from quorate.support.omissions import BaseKind, Omission, OmissionKind
 
 from ...stages import CampaignStage
 from ..campaign_plan import Part
-from ..campaign_work import (
-    CampaignWork,
-    StartStates,
-    with_omissions,
-)
+from ..campaign_work import CampaignWork, StartStates, with_omissions
 from ..case_search import CaseSearch
 from ..result import Conformance, CrashCoverage
 from ..sampling.states import SampledStates

@@ -13,11 +13,7 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 
 from ...stages import CampaignStage
-from ..campaign_work import (
-    CampaignWork,
-    Search,
-    Turn,
-)
+from ..campaign_work import CampaignWork, Search, Turn
 from ..result import Conformance, DivergenceGroup
 from ..tested_guards import GuardVerdict, combined
 from .record import GuardCoverage

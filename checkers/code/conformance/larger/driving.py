@@ -2,31 +2,28 @@
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
-from functools import partial
-from typing import NamedTuple, Protocol, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import (
-    ReplayStopped,
-)
+from quorate.harness.lockstep.session_run import ReplayStopped
 from quorate.language.instance import Instance
-from quorate.language.values.core import State
-from quorate.language.values.labels import Label
 from quorate.support.limits import Deadline, LimitReached
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome
 
-from ..result import Divergence
+from ..result import Divergence, divergence_of
 from ..runner.lockstep import Runner
 from ..runner.runs import AllowedStep
 from ..runner.timeouts import StopReason
 from .sizes import Parameters
 
-W = TypeVar("W", contravariant=True)
+W = TypeVar("W")
+F = TypeVar("F")
 
 _TEARS = 20  # crashes between the effects of one action in one size: each copies the session
 _ACCIDENTS = LookupError, TypeError, AttributeError, ArithmeticError, NameError
@@ -72,16 +69,44 @@ class RunCounts:
         self.compared.add(other.compared)
 
 
-class _Driver(Protocol[W]):
-    runner: Runner
-    done: RunCounts
+class RunProposer(ABC, Generic[W, F]):
+    """Proposes runs of some kind to its runner, up to the first `failure`."""
 
-    @property
-    def failure(self) -> object:
-        """The first failure, or None."""
+    def __init__(self, runner: Runner, done: RunCounts) -> None:
+        self.runner = runner
+        self.done = done
+        self.failure: F | None = None
 
-    def __call__(self, runs: Iterable[W], /) -> None:
-        """Propose the runs."""
+    @abstractmethod
+    def _propose(self, run: W) -> None:
+        """Take a run, and note if it fails."""
+
+    @abstractmethod
+    def _failed(self, stopped: ReplayStopped, *, hangs: bool = False) -> F:
+        """The failure of the run that is under way."""
+
+    def take(
+        self, runs: Iterable[W], deadline: Deadline, tell: Callable[[int], None] = lambda _: None
+    ) -> F | None:
+        """Drive runs until one fails or hangs. Raises LimitReached and KeyboardInterrupt."""
+        runner = self.runner
+
+        def propose_all() -> None:
+            for run in runs:
+                self._propose(run)
+                if self.failure or runner.given_up:
+                    break
+
+        deadline.check()
+        ended = runner.watch(propose_all, deadline, tell)
+        self.done.add(RunCounts(steps=runner.steps, tears=runner.tears, compared=runner.compared))
+        if ended is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        if self.failure is None and ended is StopReason.LATE:
+            raise LimitReached
+        if ended is StopReason.STUCK:
+            self.failure = self._failed(runner.stuck(), hangs=True)
+        return self.failure
 
 
 @dataclass(frozen=True)
@@ -104,46 +129,28 @@ class CodeUnderTest:
         """Drive runs until one fails. Raises LimitReached and KeyboardInterrupt."""
         drive = _RunDriver(self.runner(instance), done or RunCounts())
         drive.runner.parameters = dict(parameters)
-        return drive.stuck() if self.gets_stuck(drive, runs, tell) else drive.failure
+        return drive.take(runs, self.deadline, tell)
 
     def runner(self, instance: Instance) -> Runner:
         """A new runner for the code."""
         return Runner(instance, self.adapter, self.flaws, self.patience)
 
-    def gets_stuck(self, drive: _Driver[W], runs: Iterable[W], tell: Callable[[int], None]) -> bool:
-        """Drive runs, and return True if a call hangs. Raises as `failure` does."""
-        self.deadline.check()
-        runner = drive.runner
-        ended = runner.watch(partial(drive, runs), self.deadline, tell)
-        drive.done.add(RunCounts(steps=runner.steps, tears=runner.tears, compared=runner.compared))
-        if ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
-        if drive.failure is None and ended is StopReason.LATE:
-            raise LimitReached
-        return ended is StopReason.STUCK
 
-
-class _RunDriver:
-    """Proposes runs until one fails."""
+class _RunDriver(RunProposer[SpecRun, RunFailure]):
+    """Proposes runs of one key."""
 
     def __init__(self, runner: Runner, done: RunCounts) -> None:
-        self.runner = runner
-        self.done = done
-        self.failure: RunFailure | None = None
+        super().__init__(runner, done)
         self._torn: Counter[str] = Counter()
         self._run = SpecRun(())
         self._taken = 0
 
-    def __call__(self, runs: Iterable[SpecRun]) -> None:
-        runner = self.runner
-        for run in runs:
-            self._run = run
-            self._taken = 0
-            if stops := runner.take(runner.named(run.states[0]), self._steps(run)):
-                self.failure = self._failed(stops[0].stopped)
-            self.done.runs += not runner.given_up
-            if self.failure or runner.given_up:
-                break
+    def _propose(self, run: SpecRun) -> None:
+        self._run = run
+        self._taken = 0
+        if stops := self.runner.take(self.runner.named(run.states[0]), self._steps(run)):
+            self.failure = self._failed(stops[0].stopped)
+        self.done.runs += not self.runner.given_up
 
     def _steps(self, run: SpecRun) -> Iterator[AllowedStep]:
         runner = self.runner
@@ -156,26 +163,10 @@ class _RunDriver:
             self.done.actions[label.action] += 1
             self._torn[label.action] += runner.tears - tears
 
-    def _failed(self, stopped: ReplayStopped) -> RunFailure:
+    def _failed(self, stopped: ReplayStopped, *, hangs: bool = False) -> RunFailure:
         run = self._run.until(self._taken)
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
         divergence = divergence_of(stopped, state, label)
         declines = stopped.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)
         declines |= stopped.error is not None and not isinstance(stopped.error, _ACCIDENTS)
-        return RunFailure(run, divergence, declines, self.runner.session.has_begin)
-
-    def stuck(self) -> RunFailure:
-        """The failure of a drive whose current call does not return."""
-        return self._failed(self.runner.stuck())._replace(hangs=True)
-
-
-def divergence_of(stopped: ReplayStopped, state: State, label: Label | None) -> Divergence:
-    """The divergence of a run that was stopped in a step out of a state, or at its start."""
-    return Divergence(
-        state=state,
-        label=label,
-        outcome=stopped.outcome,
-        reason=stopped.reason,
-        differences=stopped.differences,
-        reason_parts=stopped.reason_parts,
-    )
+        return RunFailure(run, divergence, declines, self.runner.session.has_begin, hangs)

@@ -27,10 +27,10 @@ from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Outcome, Trace, setting_text
+from quorate.traces.trace import Outcome, setting_text
 
 from ..campaign_plan import IN_MEMORY, CampaignPlan
-from ..result import DivergenceGroup, campaign_meta
+from ..result import DivergenceGroup, campaign_trace
 from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
@@ -319,7 +319,7 @@ class _Search:
         if tester.was_interrupted:
             self._omissions.append(INTERRUPTION)
         if (small := self.sizes.fresh(size.small)) is not None:
-            smaller = KeyTester(small, replace(self.code, deadline=NO_DEADLINE))
+            smaller = KeyTester(small, self.code)
             if (again := smaller.like(failure)) is not None:
                 tester = smaller
                 failure = again
@@ -330,7 +330,8 @@ class _Search:
             return None
         if self.code.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
-        return LargerFinding(tester.instance, tester.group(failure))
+        trace = campaign_trace(tester.instance, failure.run, first.reason, keys=failure.steps)
+        return LargerFinding(tester.instance, DivergenceGroup(first, 1, trace))
 
     def _repeats(self, size: Size, failure: RunFailure) -> bool:
         instance = self.sizes.fresh(size.parameters)
@@ -557,7 +558,9 @@ class _Search:
             return None
         if shrunk.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
-        return LargerFinding(instance, _group(instance, size, failure))
+        first = failure.divergence
+        trace = campaign_trace(instance, failure.run, first.reason, parameters=size.parameters)
+        return LargerFinding(instance, DivergenceGroup(first, 1, trace))
 
 
 def _is_wide(instance: Instance) -> bool:
@@ -598,10 +601,3 @@ def _difference(instance: Instance, run: SpecRun) -> str:
     for state, label in zip(run.states, run.labels if instance.compiled else (), strict=False):
         reference.taken(state, label)
     return instance.difference
-
-
-def _group(instance: Instance, size: Size, failure: RunFailure) -> DivergenceGroup:
-    meta = replace(campaign_meta(instance, failure.divergence.reason), parameters=size.parameters)
-    names = tuple(variable.name for variable in instance.ir.variables)
-    trace = Trace(names, failure.run.states, failure.run.labels, meta)
-    return DivergenceGroup(failure.divergence, 1, trace)

@@ -14,15 +14,7 @@ from quorate.support.omissions import INTERRUPTION
 from quorate.traces.trace import Outcome, stored
 
 from ...stages import CampaignStage
-from ..campaign_plan import Part
-from ..campaign_work import (
-    CampaignWork,
-    Finding,
-    Search,
-    StartStates,
-    Turn,
-    with_omissions,
-)
+from ..campaign_work import CampaignWork, Finding, Search, StartStates, Turn, with_omissions
 from ..result import Conformance, DivergenceGroup, LargerCoverage
 from .search import LargerRuns, run_larger
 
@@ -31,11 +23,6 @@ class LargerSearch(Search):
     """The random runs in all larger instances."""
 
     _runs = LargerRuns()
-
-    @classmethod
-    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
-        """See `Search`."""
-        return [work.whole]
 
     @property
     def fraction(self) -> float:

@@ -10,9 +10,7 @@ from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.support.omissions import INTERRUPTION, OmissionKind
 
 from ...stages import CampaignStage
-from ..campaign_work import (
-    CampaignWork,
-)
+from ..campaign_work import CampaignWork
 from ..case_search import CaseSearch
 from ..result import Conformance, OverlapCoverage
 from ..sampling.states import SampledStates

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from concurrent.futures import Future, wait
+from contextlib import closing, suppress
 from copy import deepcopy
 from enum import Enum
 from functools import cache, lru_cache, partial
@@ -21,6 +23,7 @@ from quorate.harness.lockstep.session_run import (
     ReplayStopped,
     SessionRun,
     is_passive,
+    leave_behind,
 )
 from quorate.harness.lockstep.setup import SessionSetup
 from quorate.harness.lockstep.torn_steps import ends_after_crash
@@ -41,10 +44,11 @@ from quorate.traces.trace import Outcome, stored
 from ...judge import Judge
 from ...judge.keys import Undecidable
 from .runs import AllowedStep, ForbiddenStep, KeyedStep, ProposedStep
-from .timeouts import StopReason, run_with_timeouts
+from .timeouts import CallTimer, StopReason, work_for
 
 REFUSALS = Outcome.STEP_REFUSED, Outcome.RAISED
 """The outcomes by which code may turn a forbidden step away."""
+_EVERY = 0.1  # polling interval in seconds
 _EVALUATED = 1 << 14  # pairs of a state and an action whose steps are kept
 
 
@@ -101,16 +105,32 @@ class Runner:
     ) -> StopReason:
         """Do work that uses this runner, and give it up at the deadline or if a call hangs.
 
+        It will `tell` the number of steps regularly.
         A runner can be watched only once, since a call that hangs keeps its thread.
         """
-        return run_with_timeouts(
-            self,
-            work,
-            call_limit=self.setup.call_limit,
-            idle_limit=self.setup.patience,
-            deadline=deadline,
-            tell=tell,
-        )
+        future = Future[None]()
+        # A daemon: a call that never returns must not keep the process from ending.
+        thread = threading.Thread(target=work_for, args=(future, work, self.calls), daemon=True)
+        ended = StopReason.DONE
+        with closing(CallTimer(self.calls, self.setup.call_limit, self.setup.patience)) as timer:
+            thread.start()
+            while True:
+                try:
+                    if wait([future], _EVERY).done:
+                        thread.join()  # before anybody forks
+                        future.result()
+                        return ended
+                    tell(self.steps)
+                except KeyboardInterrupt:
+                    ended = StopReason.INTERRUPTED
+                    self.given_up = True
+                if timer.is_over():
+                    self.given_up = True
+                    leave_behind(thread)
+                    return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
+                if ended is StopReason.DONE and deadline.is_over:
+                    ended = StopReason.LATE
+                    self.given_up = True
 
     def stuck(self) -> ReplayStopped:
         """The failure of the call that does not return, or of the step that has left it stuck."""

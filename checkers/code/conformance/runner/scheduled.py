@@ -59,6 +59,7 @@ from quorate.support.shrinking import shrink
 from quorate.traces.differences import FieldDiff
 from quorate.traces.display.events import SYSTEM
 from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, StepOverlap, Trace, stored
 
 from ...interleaving import Interleaving, interleave
@@ -69,7 +70,7 @@ from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
 from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
-from ..result import Divergence, DivergenceGroup, campaign_meta
+from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
 from .trust import TrustedSteps
@@ -402,10 +403,9 @@ class CaseRunner(ABC):
             messages=case.messages,
             resource=case.moment.resource,
         )
-        meta = replace(campaign_meta(self.instance, reason), overlap=overlap)
         states = (*case.states, *(state for _, state in taken))
-        names = tuple(variable.name for variable in self.instance.ir.variables)
-        trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
+        labels = (*case.labels, *(label for label, _ in taken))
+        trace = campaign_trace(self.instance, SpecRun(states, labels), reason, overlap=overlap)
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         if ending.raised_by == ADAPTER:
             outcome = Outcome.ADAPTER_ERROR

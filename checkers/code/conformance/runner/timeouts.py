@@ -1,22 +1,19 @@
-"""Drives walks in a thread while the caller enforces time limits."""
+"""The parts with which a runner works in a thread, while its caller enforces time limits."""
 
 from __future__ import annotations
 
 import math
-import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import Future, wait
+from concurrent.futures import Future
 from contextlib import closing
 from enum import Enum
-from typing import Protocol
 
-from quorate.harness.lockstep.session_run import InlineExecutor, leave_behind
+from quorate.harness.lockstep.session_run import InlineExecutor
 from quorate.language.base.stack import on_large_stack
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline
 from quorate.support.stalls import OVERTIME, is_excused, promise_progress
 
-_EVERY = 0.1  # polling interval in seconds
 _IDLE = 0.1  # processor seconds that a call may use while it waits
 
 
@@ -30,56 +27,11 @@ class StopReason(Enum):
     STUCK = "stuck"
 
 
-class WalkDriver(Protocol):
-    """Takes `steps` with its `calls` until it is `given_up`."""
+class CallTimer:
+    """Times the current call. It promises to be asked again, which native code can prevent.
 
-    calls: InlineExecutor
-    given_up: bool
-    steps: int
-
-
-def run_with_timeouts(
-    drive: WalkDriver,
-    work: Callable[[], None],
-    *,
-    call_limit: float,
-    idle_limit: float = math.inf,
-    deadline: Deadline = NO_DEADLINE,
-    tell: Callable[[int], None] = lambda steps: None,
-) -> StopReason:
-    """Do work with a driver, and `tell` the number of steps regularly.
-
-    A drive that is given up has `call_limit` seconds to finish its call. A call that hardly uses
-    the processor has only `idle_limit`.
+    A call has `call_limit` seconds, or only `idle_limit` if it hardly uses the processor.
     """
-    calls = drive.calls
-    future = Future[None]()
-    # A daemon: a call that never returns must not keep the process from ending.
-    thread = threading.Thread(target=_done, args=(work, calls, future), daemon=True)
-    ended = StopReason.DONE
-    with closing(_CallTimer(calls, call_limit, idle_limit)) as timer:
-        thread.start()
-        while True:
-            try:
-                if wait([future], _EVERY).done:
-                    thread.join()  # before anybody forks
-                    future.result()
-                    return ended
-                tell(drive.steps)
-            except KeyboardInterrupt:
-                ended = StopReason.INTERRUPTED
-                drive.given_up = True
-            if timer.is_over():
-                drive.given_up = True
-                leave_behind(thread)
-                return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
-            if ended is StopReason.DONE and deadline.is_over:
-                ended = StopReason.LATE
-                drive.given_up = True
-
-
-class _CallTimer:
-    """Times the current call. It promises to be asked again, which native code can prevent."""
 
     def __init__(self, calls: InlineExecutor, call_limit: float, idle_limit: float) -> None:
         self._calls = calls
@@ -114,7 +66,8 @@ class _CallTimer:
         promise_progress(math.inf)
 
 
-def _done(work: Callable[[], None], calls: InlineExecutor, future: Future[None]) -> None:
+def work_for(future: Future[None], work: Callable[[], None], calls: InlineExecutor) -> None:
+    """Do work that makes calls, and hand its end to a future."""
     try:
         with closing(calls):
             on_large_stack(work)

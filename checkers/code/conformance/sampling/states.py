@@ -111,33 +111,30 @@ class GraphStates(SampledStates):
         self._spec = spec
         self._graph = graph = spec.graph
         self._actions = [action.name for action in self.instance.ir.actions]
-        self._moves = moves = edge_coverage(graph)
+        moves = edge_coverage(graph)
         steered = [at for at, name in enumerate(self._actions) if name in self._steered]
         usable = ~np.isin(graph.action, steered)[moves.edge]
         self._tree = ShortestPathTree.of(moves, usable, moves.initial)
         reached = [x for x in np.concatenate(self._tree.levels).tolist() if x < graph.expanded]
         far = Random(seed).sample(reached[_NEAR:], min(_FAR, len(reached[_NEAR:])))
         self.starts = [*reached[:_NEAR], *sorted(far)]
-        self._values = cache(graph.state)
 
     def values(self, state: int) -> State:
         """See `SampledStates`."""
-        return self._values(state)
+        return self._spec.values(state)
 
     def way(self, state: int) -> SpecRun:
         """The shortest run."""
-        moves = self._moves
         path = self._tree.path(state)
-        numbers = [*(int(moves.source[step]) for step in path), state]
-        edges = zip(numbers, (int(moves.edge[step]) for step in path), strict=False)
+        numbers = [*(int(self._graph.source[edge]) for edge in path), state]
+        edges = zip(numbers, path, strict=False)
         labels = tuple(self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges)
-        return SpecRun(tuple(map(self._values, numbers)), labels)
+        return SpecRun(tuple(map(self.values, numbers)), labels)
 
     def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
         if state >= self._graph.expanded:
             return ()
-        steps = zip(self._spec.labels(state), self._graph.targets(state), strict=True)
-        return (step for step in steps if kind in (None, step[0].kind))
+        return self._spec.steps(state, kind)
 
     def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
         """See `SampledStates`."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
@@ -12,13 +13,9 @@ import numpy as np
 
 from quorate.harness.lockstep.collisions import COLLISION, collides
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import (
-    ReasonParts,
-    ReplayStopped,
-    SessionRun,
-)
+from quorate.harness.lockstep.session_run import ReplayStopped, SessionRun
 from quorate.language.values.labels import Label
-from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
@@ -27,6 +24,8 @@ from ..graph import SpecGraph
 from ..moves import Mask
 from ..runner.lockstep import Runner, RunPhase
 from ..runner.runs import AllowedStep, ForbiddenStep, ProposedStep
+
+_COLLIDED = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
 
 
 @dataclass(frozen=True)
@@ -56,27 +55,9 @@ class WalkFailure:
 
     walk: PlannedWalk
     taken: int
-    outcome: Outcome
-    reason: str
-    differences: tuple[FieldDiff, ...] = ()
+    stopped: ReplayStopped
     beyond: int | None = None
     late: bool = False
-    reason_parts: ReasonParts | None = None
-
-    @classmethod
-    def of(
-        cls, walk: PlannedWalk, taken: int, stopped: ReplayStopped, beyond: int | None = None
-    ) -> WalkFailure:
-        """The failure of a run that was stopped."""
-        return cls(
-            walk,
-            taken,
-            outcome=stopped.outcome,
-            reason=stopped.reason,
-            differences=stopped.differences,
-            beyond=beyond,
-            reason_parts=stopped.reason_parts,
-        )
 
     @property
     def move(self) -> int | None:
@@ -110,6 +91,11 @@ class WalkResults:
     def empty(cls, moves: int) -> WalkResults:
         """The results before any walk, for a graph with so many moves."""
         return cls(np.zeros(moves, bool), np.zeros(moves, bool))
+
+    @property
+    def outcomes(self) -> set[Outcome]:
+        """The outcomes of the failures."""
+        return {failure.stopped.outcome for failure in self.failures}
 
     def add(self, other: WalkResults) -> None:
         """Merge the results of other walks, which may include the same failures."""
@@ -159,18 +145,17 @@ class CodeWalkDriver:
             lone = self._under_way[0]  # Only a later stage would meet what it has left.
             if not self._agrees(lone, seed=0) and collides(partial(self._agrees, lone)):
                 no_step = PlannedWalk(lone.start, ())
-                done.failures.append(WalkFailure(no_step, 0, Outcome.INCONCLUSIVE, COLLISION))
+                done.failures.append(WalkFailure(no_step, 0, _COLLIDED))
 
     def _unless_collision(self, failure: WalkFailure) -> WalkFailure:
         """Make a failure inconclusive if it needs what a session with the same seed has left."""
-        if failure.outcome is Outcome.INCONCLUSIVE or not self.runner.session.has_drawn:
+        if failure.stopped.outcome is Outcome.INCONCLUSIVE or not self.runner.session.has_drawn:
             return failure
         moves = failure.walk.moves[: failure.taken + (failure.move is not None)]
         walk = PlannedWalk(failure.walk.start, moves, waits=failure.late)
         if not collides(partial(self._agrees, walk)):
             return failure
-        stopped = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
-        return WalkFailure.of(failure.walk, failure.taken, stopped, failure.beyond)
+        return replace(failure, stopped=_COLLIDED, late=False)
 
     def _agrees(self, walk: PlannedWalk, seed: int) -> bool:
         """Take a walk without adding to the coverage."""
@@ -179,16 +164,12 @@ class CodeWalkDriver:
         runner = self.runner
         return runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
 
-    def note_stuck(self) -> None:
-        """Add the failure of the call that does not return."""
-        self._note(RunPhase.STEP, self.runner.stuck())
-
     def _drive(self, walk: PlannedWalk) -> None:
         self._under_way = walk, 0, None
         postponed: list[int] = []
         steps = self._steps(walk, postponed)
         for stop in self.runner.take(self.spec.at(walk.start), steps, waits=walk.waits):
-            self._note(*stop)
+            self.note(*stop)
         for taken in postponed:  # Two sessions at once might need the same port or file.
             self._try_others(walk, taken, None)
 
@@ -215,21 +196,22 @@ class CodeWalkDriver:
         torn_from = None if self.done.covered[move] else spec.values(source)
         return AllowedStep(spec.label(move), spec.state(source), after, torn_from)
 
-    def _note(self, phase: RunPhase, stopped: ReplayStopped) -> None:
+    def note(self, phase: RunPhase, stopped: ReplayStopped) -> None:
         """Add a failure of the run that is under way. Pending work counts for its last step."""
         walk, taken, beyond = self._under_way
         if phase is RunPhase.CLOSE:
             if self._has_failed_to_close:
                 return
             self._has_failed_to_close = True
-            failure = WalkFailure.of(walk, len(walk.moves), stopped)
+            failure = WalkFailure(walk, len(walk.moves), stopped)
         elif phase is RunPhase.START and beyond is None:
             first = self.spec.moves.first
             self.done.failing[first[walk.start] : first[walk.start + 1]] = True
-            failure = WalkFailure.of(PlannedWalk(walk.start, ()), 0, stopped)
+            failure = WalkFailure(PlannedWalk(walk.start, ()), 0, stopped)
         else:
-            failure = WalkFailure.of(walk, taken, stopped, beyond)
-        self.done.failures.append(replace(failure, late=phase is RunPhase.PENDING))
+            failure = WalkFailure(walk, taken, stopped, beyond)
+        is_late = phase is RunPhase.PENDING
+        self.done.failures.append(replace(failure, stopped=copy(stopped), late=is_late))
         if failure.move is not None:
             self.done.failing[failure.move] = True
 
@@ -251,7 +233,7 @@ class CodeWalkDriver:
                 if phase is RunPhase.STEP and (untaken := len(list(left))):
                     step = step_text(steps[-1 - untaken].label)
                     stopped.reason = f"on the way here again, at {step}: {stopped.reason}"
-                self._note(phase, stopped)
+                self.note(phase, stopped)
 
     def _forbidden(self, walk: PlannedWalk, state: int) -> Iterator[int]:
         """Yield the indices of the steps to try in a state."""

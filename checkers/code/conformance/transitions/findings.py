@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
@@ -11,11 +11,12 @@ import numpy as np
 
 from quorate.language.values.labels import Label
 from quorate.support.shrinking import shrink
-from quorate.traces.trace import Outcome, Setting, Trace
+from quorate.traces.spec_run import SpecRun
+from quorate.traces.trace import Outcome, Trace
 
 from ..graph import SpecGraph
 from ..planning import ShortestPathTree
-from ..result import Divergence, DivergenceGroup, campaign_meta
+from ..result import Divergence, DivergenceGroup, campaign_trace, divergence_of
 from .driving import PlannedWalk, WalkFailure
 
 
@@ -37,7 +38,6 @@ class DivergenceCollector:
     """
 
     spec: SpecGraph
-    parameters: Mapping[str, Setting]
     again: Callable[[PlannedWalk], Sequence[WalkFailure]]
     budget: int
 
@@ -46,15 +46,11 @@ class DivergenceCollector:
         spec = self.spec
         walk = failure.walk
         label = None if failure.move is None else spec.label(failure.move)
-        return Divergence(
-            state=spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken)),
-            label=label if failure.beyond is None else spec.others[failure.beyond],
-            outcome=failure.outcome,
-            reason=failure.reason,
-            differences=failure.differences,
-            beyond=failure.beyond is not None,
-            reason_parts=failure.reason_parts,
-        )
+        state = spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken))
+        found = divergence_of(failure.stopped, state, label)
+        if failure.beyond is None:
+            return found
+        return replace(found, label=spec.others[failure.beyond], beyond=True)
 
     def groups(self, failures: Sequence[WalkFailure]) -> tuple[DivergenceGroup, ...]:
         """Group failures by action, outcome and variables, with a short example for each."""
@@ -98,7 +94,7 @@ class DivergenceCollector:
         """
         position = self._position(failure)
         path = tree.path(position)
-        if len(path) >= failure.taken or failure.outcome is Outcome.INCONCLUSIVE:
+        if len(path) >= failure.taken or failure.stopped.outcome is Outcome.INCONCLUSIVE:
             return failure
         start = int(self.spec.moves.source[path[0]]) if path else position
         last = () if failure.move is None else (failure.move,)
@@ -133,14 +129,10 @@ class DivergenceCollector:
     def _trace(self, failure: WalkFailure) -> Trace:
         """The run to a failure, with the step that fails if it is one of the spec."""
         spec = self.spec
-        instance = self.spec.graph.instance
         walk = failure.walk
         taken = failure.taken + (failure.move is not None)
         states = [spec.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
-        meta = replace(
-            campaign_meta(instance, failure.reason),
-            parameters=self.parameters,
-            forbidden=None if failure.beyond is None else spec.others[failure.beyond],
-        )
         labels = tuple(map(spec.label, walk.moves[:taken]))
-        return Trace(spec.names, tuple(map(spec.graph.state, states)), labels, meta)
+        run = SpecRun(tuple(map(spec.graph.state, states)), labels)
+        forbidden = None if failure.beyond is None else spec.others[failure.beyond]
+        return campaign_trace(spec.graph.instance, run, failure.stopped.reason, forbidden=forbidden)

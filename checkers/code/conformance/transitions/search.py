@@ -33,7 +33,7 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance, CoverageGoal, DrivenInstance
-from ..runner.lockstep import Runner
+from ..runner.lockstep import Runner, RunPhase
 from ..runner.timeouts import StopReason
 from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
@@ -82,7 +82,7 @@ class TransitionTester:
     @property
     def cannot_start(self) -> bool:
         """True if every session failed before it had a state to compare."""
-        outcomes = {failure.outcome for failure in self.done.failures}
+        outcomes = self.done.outcomes
         return bool(outcomes) and not self.done.sessions and Outcome.STATE_MISMATCH not in outcomes
 
     @property
@@ -223,7 +223,7 @@ class TransitionTester:
         drive = CodeWalkDriver(self.spec, runner, done, is_first)
         ended = runner.watch(partial(drive, walks), deadline, tell)
         if ended is StopReason.STUCK:
-            drive.note_stuck()
+            drive.note(RunPhase.STEP, runner.stuck())
         done.steps = runner.steps
         done.sessions = runner.sessions
         done.torn_steps = runner.tears
@@ -238,8 +238,7 @@ class TransitionTester:
             if self._has_failed[0]:
                 return
             yield walk
-            outcomes = (failure.outcome for failure in done.failures)
-            if self.options.fail_fast and set(outcomes) - {Outcome.INCONCLUSIVE}:
+            if self.options.fail_fast and done.outcomes - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True
             if walk.moves and self._pause.is_over:
                 self._has_paused = True
@@ -299,7 +298,7 @@ class TransitionTester:
         own = _not_of_code(graph.instance) - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
         budget = 0 if self.ended is StopReason.INTERRUPTED else done.steps
-        findings = DivergenceCollector(self.spec, self.parameters, self._again, budget)
+        findings = DivergenceCollector(self.spec, self._again, budget)
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
         if isinstance(ir, SpecOutline) and ir.semantics.machine.action_constraint:
             constraint.append("what follows steps outside the action constraint")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness import outside
@@ -12,14 +11,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 
 from ...stages import CampaignStage
-from ..campaign_plan import Part
-from ..campaign_work import (
-    CampaignWork,
-    Search,
-    StartStates,
-    Turn,
-    lack_of_time,
-)
+from ..campaign_work import Search, StartStates, Turn, lack_of_time
 from ..result import Conformance
 from ..runner.timeouts import StopReason
 from ..totals import total
@@ -42,11 +34,6 @@ class TransitionSearch(Search):
         self._waiting = list(self.testers)
         self._omissions: list[Omission] = []
         work.small = list(self._starts.values())
-
-    @classmethod
-    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
-        """See `Search`."""
-        return [work.whole]
 
     @property
     def failed(self) -> list[TransitionTester]:
@@ -84,7 +71,7 @@ class TransitionSearch(Search):
         started = [tester for tester in self.testers if tester not in unstarted]
         self.testers = started or unstarted[:1]
         for tester in unstarted if started else ():
-            why = tester.done.failures[0].reason
+            why = tester.done.failures[0].stopped.reason
             self._omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(tester.explored.name, why))
 
     def _take_stock(self) -> None:
@@ -114,7 +101,7 @@ class TransitionSearch(Search):
 
     def has_failed_before(self, stage: CampaignStage) -> bool:
         """True after a failed step. Processes that steering left undecided still run freely."""
-        outcomes = {failure.outcome for tester in self.testers for failure in tester.done.failures}
+        outcomes = {outcome for tester in self.testers for outcome in tester.done.outcomes}
         if stage is CampaignStage.OVERLAPS and self.start.instance.processes:
             outcomes.discard(Outcome.INCONCLUSIVE)
         return bool(outcomes)

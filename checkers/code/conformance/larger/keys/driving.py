@@ -8,10 +8,7 @@ from typing import NamedTuple
 
 from quorate.checkers.code.judge.keys import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 from quorate.harness.lockstep.result_record import ReturningRun
-from quorate.harness.lockstep.session_run import (
-    ReasonParts,
-    ReplayStopped,
-)
+from quorate.harness.lockstep.session_run import ReasonParts, ReplayStopped
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
@@ -21,10 +18,10 @@ from quorate.traces.partial_states import Named
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import KeyedSteps, Outcome
 
-from ...result import Divergence
+from ...result import Divergence, divergence_of
 from ...runner.lockstep import Runner
 from ...runner.runs import KeyedStep
-from ..driving import RunCounts, divergence_of
+from ..driving import RunCounts, RunProposer
 
 Histories = list[list[KeyHistory]]
 """For each key, the runs of the spec that explain it."""
@@ -51,17 +48,15 @@ class KeyedFailure(NamedTuple):
     hangs: bool = False
 
 
-class KeyDriver:
+class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
     """Drives walks, each in a new session, until one fails. `taken` has the last one's steps.
 
     `dropped` counts the walks that ended without a verdict, by their reason.
     """
 
     def __init__(self, runner: Runner, judge: KeyJudge, done: RunCounts) -> None:
-        self.runner = runner
-        self.done = done
+        super().__init__(runner, done)
         self.finished = 0  # walks
-        self.failure: KeyedFailure | None = None
         self.taken: list[tuple[int, Label]] = []
         self.dropped: Counter[str] = Counter()
         self._held_back: set[str] = set()
@@ -69,25 +64,21 @@ class KeyDriver:
         self._judge = judge
         self._keys: Histories = []
 
-    def __call__(self, walks: Iterable[KeyedWalk]) -> None:
-        """Drive them."""
+    def _propose(self, walk: KeyedWalk) -> None:
         runner = self.runner
-        for walk in walks:
-            self.taken = []
-            self._keys = [[self._judge.begun(walk.start)]] * walk.keys
-            is_judged = True
-            try:
-                if stops := runner.take(runner.named(walk.start), self._steps(walk)):
-                    self.failure = self._failed(stops[0].stopped)
-            except (Undecidable, CapacityLimitReached) as error:
-                self.dropped[str(error).partition("\n")[0]] += 1
-                is_judged = False
-            except KeyMismatch as mismatch:
-                self.failure = self._mismatched(mismatch)
-            self.done.runs += is_judged and not runner.given_up
-            if self.failure or runner.given_up:
-                break
-            self.finished += 1
+        self.taken = []
+        self._keys = [[self._judge.begun(walk.start)]] * walk.keys
+        is_judged = True
+        try:
+            if stops := runner.take(runner.named(walk.start), self._steps(walk)):
+                self.failure = self._failed(stops[0].stopped)
+        except (Undecidable, CapacityLimitReached) as error:
+            self.dropped[str(error).partition("\n")[0]] += 1
+            is_judged = False
+        except KeyMismatch as mismatch:
+            self.failure = self._mismatched(mismatch)
+        self.done.runs += is_judged and not runner.given_up
+        self.finished += not runner.given_up
 
     def _steps(self, walk: KeyedWalk) -> Iterator[KeyedStep]:
         judge = self._judge
@@ -146,20 +137,11 @@ class KeyDriver:
         stopped = ReplayStopped(Outcome.STATE_MISMATCH, parts, mismatch.differences)
         return self._failure(stopped, mismatch.key, mismatch.run)
 
-    def _failed(self, stopped: ReplayStopped) -> KeyedFailure:
+    def _failed(self, stopped: ReplayStopped, *, hangs: bool = False) -> KeyedFailure:
         key = self.taken[-1][0] if self.taken else 0
-        return self._failure(stopped, key, self._keys[key][0].run)
+        return self._failure(stopped, key, self._keys[key][0].run)._replace(hangs=hangs)
 
     def _failure(self, stopped: ReplayStopped, key: int, run: SpecRun) -> KeyedFailure:
         label = self.taken[-1][1] if self.taken else None
         divergence = divergence_of(stopped, self._keys[key][0].last, label)
         return KeyedFailure(KeyedSteps(len(self._keys), key, tuple(self.taken)), run, divergence)
-
-    def stuck(self) -> KeyedFailure:
-        """The failure of a drive whose current call does not return."""
-        return self._failed(self.runner.stuck())._replace(hangs=True)
-
-
-def given_steps(start: State, keys: int, steps: Sequence[tuple[int, Label]]) -> KeyedWalk:
-    """The walk with these steps."""
-    return KeyedWalk(start, keys, lambda _: steps)

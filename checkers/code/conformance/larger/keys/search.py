@@ -24,10 +24,9 @@ from quorate.support.shrinking import shrink
 from quorate.support.suggestions import unknown
 from quorate.traces.trace import KeyedSteps, Outcome, Trace
 
-from ...result import DivergenceGroup, campaign_meta
 from ..drawing import RunPlan
 from ..driving import CodeUnderTest, RunCounts
-from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk, given_steps
+from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk
 
 FEW_KEYS = 3
 """The most keys of a run that is not meant to pass the code's threshold."""
@@ -87,14 +86,15 @@ class KeyTester:
         drive = self._drive = self._drive or KeyDriver(runner, self._judge, done)
         drive.runner = runner
         try:
-            is_stuck = self.code.gets_stuck(drive, walks[drive.finished :], tell)
+            return drive.take(walks[drive.finished :], self.code.deadline, tell)
         finally:
             self.doubts = tuple(drive.doubts())
-        return drive.stuck() if is_stuck else drive.failure
 
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
         """Take saved steps, and return their driver."""
-        return self._driven(self.code, given_steps(start, keys.count, keys.steps))
+        drive = KeyDriver(self.code.runner(self.instance), self._judge, RunCounts())
+        drive.take([KeyedWalk(start, keys.count, lambda _: keys.steps)], NO_DEADLINE)
+        return drive
 
     def like(self, failure: KeyedFailure) -> KeyedFailure | None:
         """The same failure in this instance, if the steps of another one show it here."""
@@ -105,7 +105,6 @@ class KeyTester:
 
     def shrunk(self, failure: KeyedFailure, progress: Callable[[str], None]) -> KeyedFailure:
         """Leave out steps, and then the keys that have none, while the last step fails alike."""
-        code = replace(self.code, deadline=NO_DEADLINE)
         budget = 0 if failure.hangs else _SHRINKING
 
         def tried(steps: Sequence[tuple[int, Label]]) -> tuple[tuple[int, Label], ...] | None:
@@ -115,8 +114,7 @@ class KeyTester:
             progress(shrinking(len(failure.steps.steps)))
             keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
             budget -= keys * (len(steps) + 1)
-            walk = given_steps(failure.run.states[0], keys, steps)
-            found = self._driven(code, walk).failure
+            found = self.repeated(failure.run.states[0], KeyedSteps(keys, 0, (*steps,))).failure
             if found is not None and found.hangs:
                 budget = 0
             if found is None or _likeness(found) != _likeness(failure):
@@ -132,19 +130,6 @@ class KeyTester:
         budget = 0 if failure.hangs else 1
         tried([(used.index(key), label) for key, label in failure.steps.steps])
         return failure
-
-    def group(self, failure: KeyedFailure) -> DivergenceGroup:
-        """The failure with a trace: the run of its key, and the steps of all keys."""
-        instance = self.instance
-        meta = replace(campaign_meta(instance, failure.divergence.reason), keys=failure.steps)
-        trace = Trace(self._judge.names, failure.run.states, failure.run.labels, meta)
-        return DivergenceGroup(failure.divergence, 1, trace)
-
-    def _driven(self, code: CodeUnderTest, walk: KeyedWalk) -> KeyDriver:
-        drive = KeyDriver(code.runner(self.instance), self._judge, RunCounts())
-        if code.gets_stuck(drive, [walk], lambda steps: None):
-            drive.failure = drive.stuck()
-        return drive
 
     def _walk(self, plan: RunPlan, keys: int, length: int) -> KeyedWalk:
         chance = random.Random(f"{plan.seed} {keys}")
