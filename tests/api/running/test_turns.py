@@ -23,6 +23,7 @@ from quorate.checkers.code.conformance.runner.lockstep import Runner
 from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
 from quorate.checkers.code.conformance.sampling.states import GraphStates
+from quorate.checkers.code.conformance.transitions.search import TransitionTester
 from quorate.checkers.code.interleaving import Interleaving
 from quorate.checkers.code.stages import progress_line
 from quorate.support import limits
@@ -361,3 +362,21 @@ def test_progress_does_not_promise_an_end_at_the_time_limit(manual_clock):
     assert progress_line("crashes", 0.5, deadline) == "crashes: 50% done, 10 s to the time limit"
     manual_clock.advance(11)
     assert progress_line("crashes", 0.5, deadline) == "crashes: 99% done, past the time limit"
+
+
+def test_a_paused_instance_goes_on_although_the_needed_one_is_late(quorate, monkeypatch):
+    drive = TransitionTester.drive
+
+    def drive_all_but_the_first(tester, deadline, pause):
+        if tester.explored.name == first.setdefault("name", tester.explored.name):
+            tester.ended = StopReason.LATE
+        else:
+            drive(tester, deadline, pause)
+
+    first = {}
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=1,guard_steps=0")
+    monkeypatch.setattr(TransitionTester, "drive", drive_all_but_the_first)
+    monkeypatch.setattr(turns, "FIRST_SHARE", 1e-12)
+    put("clearing", "large")
+    _, large = conform(quorate, *AMPLE)["instances"]
+    assert large["driven"] == large["edges"]

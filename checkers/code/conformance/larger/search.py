@@ -287,6 +287,7 @@ class _Search:
                 kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
                 self._omissions.append(kind.of())
             self._left = [at for at in self._left if at < len(sizes)]
+            self._taken = {at: runs for at, runs in self._taken.items() if at < len(sizes)}
             for at, result in self._results(sizes):
                 size = sizes[at]
                 if self.workers > 1 and result.failure and not self._repeats(size, result.failure):
@@ -315,14 +316,17 @@ class _Search:
         if failure is None:
             self._most_keys = tester.most_keys
             return None
+        instance = tester.instance
         failure = tester.shrunk(failure, self.progress)
         if tester.was_interrupted:
             self._omissions.append(INTERRUPTION)
-        if (small := self.sizes.fresh(size.small)) is not None:
-            smaller = KeyTester(small, self.code)
-            if (again := smaller.like(failure)) is not None:
-                tester = smaller
+        try:
+            small = self.sizes.fresh(size.small)
+            if small and (again := KeyTester(small, self.code).like(failure)):
+                instance = small
                 failure = again
+        except KeyboardInterrupt:
+            self._omissions.append(INTERRUPTION)
         first = failure.divergence
         if failure.steps.count > FEW_KEYS and first.label and first.outcome is Outcome.STEP_REFUSED:
             subject = f"{step_text(first.label)} with {failure.steps.count} keys"
@@ -330,8 +334,8 @@ class _Search:
             return None
         if self.code.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
-        trace = campaign_trace(tester.instance, failure.run, first.reason, keys=failure.steps)
-        return LargerFinding(tester.instance, DivergenceGroup(first, 1, trace))
+        trace = campaign_trace(instance, failure.run, first.reason, keys=failure.steps)
+        return LargerFinding(instance, DivergenceGroup(first, 1, trace))
 
     def _repeats(self, size: Size, failure: RunFailure) -> bool:
         instance = self.sizes.fresh(size.parameters)

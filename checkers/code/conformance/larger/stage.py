@@ -34,8 +34,8 @@ class LargerSearch(Search):
         work = self.work
         resume = self._runs.resume
         found = resume(turn.deadline) if resume else self._begun(work.plan.counts.runs, turn)
-        has_nothing = not (found.is_complete or found.steps or INTERRUPTION in found.omissions)
-        if has_nothing and not turn.may_pause:
+        is_over = found.is_complete or found.finding or INTERRUPTION in found.omissions
+        if not (is_over or found.steps or turn.may_pause):
             # Preparing many runs took all the time. A single one needs little preparation.
             again = Turn(Deadline(turn.deadline.seconds))
             single = self._runs if self.tested else self._begun(1, again)

@@ -48,7 +48,9 @@ class TransitionSearch(Search):
     def advance(self, turn: Turn) -> None:
         """Drive the instances up to the first that fails, since its failure is the one to show."""
         work = self.work
-        waiting = [self._needed] if self.is_needed else list(self._waiting)
+        waiting = self._waiting
+        if self.is_needed:  # It gets all the time, once each of the others has had a whole turn.
+            waiting = [x for x in self.testers if x is self._needed or x.ended is StopReason.PAUSED]
         unstarted = []
         for at, tester in enumerate(waiting):
             own = turn.divided(len(waiting) - at)

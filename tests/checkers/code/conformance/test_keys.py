@@ -357,3 +357,13 @@ def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
     trace.write_text(json.dumps(document))
     status, text = run("replay", str(trace), *against)
     assert (status, "a key from 0 to 1" in text) == (2, True)
+
+
+def test_an_interrupt_in_any_repetition_keeps_the_failure(monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(f"{replayed.__module__}.KeyTester.repeated", interrupt)
+    found = larger(DropsOthers(), under_cpython, runs=6)
+    assert found.finding is not None
+    assert list(map(str, found.omissions)) == ["interrupted"]

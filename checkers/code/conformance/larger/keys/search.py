@@ -111,10 +111,15 @@ class KeyTester:
             nonlocal failure, budget
             if budget <= 0 or self.code.deadline.is_over:
                 return None
-            progress(shrinking(len(failure.steps.steps)))
             keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
             budget -= keys * (len(steps) + 1)
-            found = self.repeated(failure.run.states[0], KeyedSteps(keys, 0, (*steps,))).failure
+            try:
+                progress(shrinking(len(failure.steps.steps)))
+                found = self.repeated(failure.run.states[0], KeyedSteps(keys, 0, (*steps,))).failure
+            except KeyboardInterrupt:
+                self.was_interrupted = True
+                budget = 0
+                return None
             if found is not None and found.hangs:
                 budget = 0
             if found is None or _likeness(found) != _likeness(failure):
@@ -122,10 +127,7 @@ class KeyTester:
             failure = found
             return found.steps.steps
 
-        try:
-            shrink(failure.steps.steps, tried)
-        except KeyboardInterrupt:
-            self.was_interrupted = True
+        shrink(failure.steps.steps, tried)
         used = sorted({failure.steps.failing, *(key for key, _ in failure.steps.steps)})
         budget = 0 if failure.hangs else 1
         tried([(used.index(key), label) for key, label in failure.steps.steps])

@@ -1,6 +1,7 @@
 """The claims are judged in runs that a stage excuses, and in those that only lead to its cases."""
 
 import asyncio
+import threading
 
 import pytest
 
@@ -166,3 +167,20 @@ def test_a_search_with_a_record_of_its_own_hands_on_the_broken_claims():
     with outside.recording() as record, outside.recording():
         outside.note_broken(["natural"], "add")
     assert record.broken_claims() == {"natural": "add"}
+
+
+def test_a_failure_stands_if_the_look_after_it_hangs():
+    release = threading.Event()
+
+    def write(self, segment):
+        self.project = release.wait
+        raise StepRefused("broken")
+
+    instance = instantiate(Journal, {"segments": 1})
+    adapter = attached(variant(write=write))
+    known = set(threading.enumerate())
+    result = conform(instance, adapter, stages=["transitions"], step_limit=1)
+    release.set()
+    for thread in set(threading.enumerate()) - known:
+        thread.join()
+    assert [found.reason for found in result.divergences] == ["broken"]
