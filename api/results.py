@@ -74,6 +74,7 @@ class Result(CommandResult[Evidence]):
             evidence=verdict.evidence,
             covered=verdict.covered,
             omissions=(*verdict.omissions, *doubts),
+            shows_bug=verdict.shows_bug,
             notes=tuple(observer.notes),
             tested_files=tuple(sorted({file for code in tested for file in code.files})),
         )
@@ -99,7 +100,7 @@ class Result(CommandResult[Evidence]):
         return self.status is Status.HOLDS
 
     def __str__(self) -> str:
-        verdict = f"{self.outcome}: {self.reason}" if self.reason else self.outcome
+        verdict = f"{self.shown_outcome}: {self.reason}" if self.reason else self.shown_outcome
         lines = dict.fromkeys([verdict, *doubt_lines(self.omissions), *self.notes])
         return plain("\n".join(lines))
 

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum, IntEnum
 from typing import Generic, Self, TypeVar
 
 from .omissions import Omission
 
 Evidence = TypeVar("Evidence", covariant=True)
-
-WARNING = "warning"
-"""The outcome of a result whose status is HOLDS although it shows a bug."""
 
 
 class Status(IntEnum):
@@ -80,6 +77,12 @@ class CommandResult(Generic[Evidence]):
     evidence: Evidence
     covered: str = ""
     omissions: tuple[Omission, ...] = ()
+    shows_bug: bool = field(default=False, kw_only=True)
+
+    @property
+    def shown_outcome(self) -> str:
+        """The first word for people, who must not read of a pass beside a bug."""
+        return "warning" if self.shows_bug and self.status is Status.HOLDS else self.outcome
 
     @property
     def doubts(self) -> tuple[Omission, ...]:

@@ -19,7 +19,7 @@ from quorate.support.errors import UsageError
 from quorate.support.omissions import bug_phrase
 from quorate.support.omissions.lists import failing_setting
 from quorate.support.plurals import counted
-from quorate.support.results import WARNING, CommandResult, Status, gravest
+from quorate.support.results import CommandResult, Status, gravest
 from quorate.traces.statements import statements_json
 
 from .. import arguments
@@ -191,9 +191,9 @@ def judge_project(
     verdict = _verdict(judged, time.perf_counter() - began)
     if review is not None and review.promises:
         reason = f"{review_headline(review)}; {verdict.reason}"
-        if verdict.status is Status.HOLDS and any(promise.fails for promise in review.promises):
-            verdict = replace(verdict, outcome=WARNING)
-        elif verdict.status is Status.HOLDS and verdict.outcome != WARNING:
+        if any(promise.fails for promise in review.promises):
+            verdict = replace(verdict, shows_bug=True)
+        elif verdict.status is Status.HOLDS and not verdict.shows_bug:
             reason = f"but {reason}"
         verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
@@ -207,6 +207,7 @@ def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
 def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
     """The result of the whole project. Its reason is the first finding, if there is one."""
     covered = f"{headline(judged)}, {seconds:.1f} s"
+    bug = bug_phrase(omissions_of(judged))
     if found := sorted_findings(judged):
         outcome = "inconclusive" if found[0].open else "failed"
         reason = _in_one_line(found[0])
@@ -215,13 +216,13 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
     else:
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
-        if bug := bug_phrase(omissions_of(judged)):
-            outcome = WARNING
+        if bug:
             setting = failing_setting(omissions_of(judged))
             reason = f"the code {bug}, which would fail with `{setting}`; {reason}"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,
+        shows_bug=bool(bug),
         reason=reason,
         evidence=judged,
         covered=covered,

@@ -10,7 +10,7 @@ from quorate.checkers.code.stages import CampaignStage
 from quorate.reports.json_objects import Json
 from quorate.support.omissions import bug_phrase
 from quorate.support.plurals import counted
-from quorate.support.results import WARNING, CommandResult, Status
+from quorate.support.results import CommandResult, Status
 from quorate.traces.display.contrasts import contrast
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
@@ -35,10 +35,10 @@ _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of tra
 def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
     """The result of `quorate conform`."""
     verdict = report.result.agreement
-    has_bug = verdict.status is Status.HOLDS and bug_phrase(report.omissions)
     return CommandResult(
         status=verdict.status,
-        outcome=WARNING if has_bug else verdict.value,
+        outcome=verdict.value,
+        shows_bug=bool(bug_phrase(report.omissions)),
         reason=summary(report),
         evidence=report,
         covered=coverage_line(report),

@@ -80,9 +80,9 @@ def present(
     The details are followed by the files that were tested, and then by the `closing` lines.
     """
     file = file or sys.stdout
-    first = verdict(result.outcome, result.status, result.reason)
+    first = verdict(result.shown_outcome, result.status, result.reason)
     if result.doubts and result.status is Status.HOLDS:
-        first.stylize("yellow", 0, len(result.outcome))
+        first.stylize("yellow", 0, len(result.shown_outcome))
     doubts = [Text(line, "yellow") for line in doubt_lines(result.omissions, advice=not is_quiet())]
     if is_quiet():
         if doubts:

@@ -298,6 +298,8 @@ def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doub
     assert lines[0].startswith(f"warning: the code {bug}")
     assert "passed" not in lines[0] + Path("m").read_text().splitlines()[0]
     assert "of spill" in lines[1]
+    result = api.ci()
+    assert (result.outcome, str(result).split()[0]) == ("passed", "warning:")
     assert lines[-1].startswith(f"The code {bug}")
     assert "conforms" not in ran.out + Path("j").read_text()
     assert Path("m").read_text().startswith(f"## Quorate: the code {bug}")
