@@ -3,12 +3,14 @@
 A fork inherits the running collector, but is killed before it could save anything. The public
 `Coverage.get_data` does not help: in a fork it erases the data file, and in the parent it warns of
 modules that later tests will import. So this module, and no other, reaches for the collector.
+With a version whose collector is different, the forks go uncounted, and the run is not disturbed.
 """
 
 from __future__ import annotations
 
 import os
 import sys
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -22,40 +24,42 @@ class Measurements:
     plugins: dict[str, str]
 
 
-def _collector() -> Any:
+def _running() -> Any:
     tool = getattr(sys.modules.get("coverage"), "Coverage", None)
-    current = getattr(tool, "current", lambda: None)  # A user's module may have this name.
-    return getattr(current(), "_collector", None)
+    if not hasattr(tool, "switch_context"):  # A user's module may have this name.
+        return None
+    return getattr(tool, "current", lambda: None)()
 
 
 def is_measuring() -> bool:
     """True if coverage.py is running in this process."""
-    return _collector() is not None
+    return _running() is not None
 
 
 def take_measurements() -> Measurements | None:
     """Remove and return what has been measured so far; None if coverage.py is not running."""
-    collector = _collector()
-    if collector is None:
-        return None
-    files = {}
-    for file, entries in collector.data.copy().items():
-        if entries:
-            files[file] = entries.copy()
-            entries.difference_update(files[file])  # Tracers keep a reference to the set.
-    return Measurements(collector.branch, files, dict(collector.file_tracers))
+    with suppress(Exception):
+        collector = _running()._collector
+        files = {}
+        for file, entries in collector.data.copy().items():
+            if entries:
+                files[file] = set(entries)
+                entries.difference_update(files[file])  # Tracers keep a reference to the set.
+        return Measurements(collector.branch, files, dict(collector.file_tracers))
+    return None
 
 
 def add_measurements(measured: Measurements | None) -> None:
     """Count a fork's measurements as those of this process, in its current context."""
-    collector = _collector()
-    if measured and collector and measured.has_arcs == collector.branch:
-        collector.file_tracers.update(measured.plugins)
-        for file, entries in measured.files.items():
-            collector.data.setdefault(file, set()).update(entries)
+    with suppress(Exception):
+        collector = _running()._collector
+        if measured and measured.has_arcs == collector.branch:
+            collector.file_tracers.update(measured.plugins)
+            for file, entries in measured.files.items():
+                collector.data.setdefault(file, set()).update(entries)
 
 
 def inherit_data_file() -> None:
     """Let a fork that ends in place of its parent add to the data file, rather than erase it."""
-    if collector := _collector():
-        collector.covdata._pid = os.getpid()
+    with suppress(Exception):
+        _running()._collector.covdata._pid = os.getpid()

@@ -4,9 +4,12 @@ import json
 import os
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 
+from quorate.support.coverage_py import forks
+from quorate.support.processes import ProcessPool
 from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import when_deep
@@ -105,3 +108,13 @@ def test_a_command_adds_to_the_data_even_if_its_verdict_is_cached(run, words, tm
     files = measured(run)
     assert files["till.py"]["executed_lines"]
     assert set(files["server.py"]["missing_lines"]) | {10} == set(MISSED_IN_SERVER)
+
+
+@pytest.mark.parametrize("fields", [{}, {"branch": False, "data": {"till.py": {1: None}}}])
+def test_the_collector_of_another_version_breaks_no_run(monkeypatch, fields):
+    running = SimpleNamespace(_collector=SimpleNamespace(**fields))
+    monkeypatch.setattr("coverage.Coverage.current", lambda: running)
+    assert forks.is_measuring()
+    forks.inherit_data_file()
+    forks.add_measurements(forks.Measurements(False, {"till.py": {2}}, {}))
+    assert [ended.result() for ended in ProcessPool().run(abs, [-1])] == [1]
