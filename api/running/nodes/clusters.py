@@ -97,12 +97,16 @@ class ClusterPlan:
 
     def sizes_for(self, trace: Trace) -> dict[str, int]:
         """The sizes to change for a trace that needs more nodes or another quorum, unless fixed."""
-        wanted = self._sizes_in(trace)
-        largest = max(wanted.values(), default=1)
+        largest = max(self._sizes_in(trace).values(), default=1)
         if self.has_room_for(trace) and (largest == 1 or largest == max(self.sizes.values())):
             return {}
+        return self.exact_sizes_for(trace)
+
+    def exact_sizes_for(self, trace: Trace) -> dict[str, int]:
+        """The sizes to change for a cluster like that of a trace, unless they are fixed."""
+        wanted = self._sizes_in(trace)
         if self.options.updated(self.system.options()).colocated:  # Each host has all its roles.
-            wanted = dict.fromkeys(wanted, largest)
+            wanted = dict.fromkeys(wanted, max(wanted.values(), default=1))
         changes = {name: size for name, size in wanted.items() if size != self.sizes[name]}
         return changes if self.fixed.isdisjoint(changes) else {}
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate.checkers.code.nodes.campaign import NodeTester, repeat_schedule, replay_trace
-from quorate.checkers.code.nodes.deciding_step import DecidingStep, deciding_step
+from quorate.checkers.code.nodes.deciding_step import deciding_step
 from quorate.checkers.code.nodes.results import NodeResult
 from quorate.harness.judgement import CodeGrade, ReplayVerdict
 from quorate.harness.nodes.events import NodeSystem
@@ -145,6 +146,13 @@ def replayed(
             correct = _steered(name, trace, plan, seconds)
             if correct.result.failures:  # Most code has no switches for flaws.
                 runs = correct
+        sizes = plan.exact_sizes_for(trace)
+        if sizes and not flaws and _missed_step(loaded, against, runs):
+            # The code may wait for nodes that the trace lacks, and need not work without them.
+            with suppress(UsageError):
+                smaller = _steered(name, trace, plan.resized(sizes), seconds)
+                if smaller.result.steered[0].is_reproduced or not smaller.result.failures:
+                    runs = smaller
         report = reported(runs.plan, runs.tester, runs.result, folder=folder, replayed=name)
     replay = _outcome(document, report, has_all_nodes=plan.has_room_for(trace))
     if runs.plan.flaws and runs.result.failures and replay.outcome is Outcome.REPRODUCED:
@@ -152,20 +160,23 @@ def replayed(
         reading = ReplayVerdict(CodeGrade.GOOD, "reproduced, as it should be", detail)
         return replace(replay, reading=reading)
     is_clearing = replay.reading.mark is CodeGrade.GOOD and replay.outcome is not Outcome.REPRODUCED
-    if is_clearing and shows_mistake(header):
-        step = _deciding_step(loaded, against, runs.tester)
-        if not step.is_reached(runs.result.steered[0]):
-            return _uncleared(replay, step.number)
+    if is_clearing and (step := _missed_step(loaded, against, runs)):
+        return _uncleared(replay, step)
     return replay
 
 
-def _deciding_step(loaded: LoadedTrace, against: str, tester: NodeTester) -> DecidingStep:
+def _missed_step(loaded: LoadedTrace, against: str, runs: _SteeredRuns) -> int | None:
+    """The step at which the mistake would show, if runs without a failure have not reached it."""
+    if runs.result.failures or not shows_mistake(loaded.trace.meta):
+        return None
+    tester = runs.tester
     shown = tester.monitor.ever_reported
     with running_user_code():
         correct = correct_design(loaded, against) or loaded.design(frozenset())
-        return with_capacity(
+        step = with_capacity(
             correct, lambda: deciding_step(loaded.trace, correct.evaluator(), tester.layout, shown)
         )
+    return None if step.is_reached(runs.result.steered[0]) else step.number
 
 
 def _uncleared(replay: NodeReplay, step: int) -> NodeReplay:

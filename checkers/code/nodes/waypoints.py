@@ -69,7 +69,8 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         # Only the options of the nodes may know which sets of a module are nodes.
         involved = layout.hosts_in(label) if isinstance(label.parameters, TlaValues) else []
         actor = named.get(_bare(event.target)) or next(iter(involved), None)
-        if (host := actor) is None:
+        host = actor or (event.target if event.target in layout.others else None)
+        if host is None:
             # A spec may name an actor only by its first argument, such as a leader by its ballot.
             hosts = layout.others or list(layout.hosts)
             number = stand_ins.setdefault(tuple(arguments[:1]), len(stand_ins))

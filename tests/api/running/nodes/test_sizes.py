@@ -1,9 +1,13 @@
 """The cluster that a trace gets."""
 
+import pytest
+
+from quorate.api.catalog.built_in import CORPUS
 from quorate.api.catalog.registry import find
 from quorate.api.running.nodes.clusters import planned
 from quorate.checkers.code.nodes.results import ClaimCoverage
 from quorate.implementations.paxos.nodes import PaxosNode
+from quorate.tests.depth import when_deep
 from quorate.traces.trace import Trace, TraceMeta
 
 
@@ -13,6 +17,15 @@ def test_colocated_roles_grow_together(monkeypatch):
     meta = TraceMeta("paxos-system", parameters={"acceptors": 4, "proposers": 1, "learners": 1})
     trace = Trace((), ((),), (), meta)
     assert plan.sizes_for(trace) == {"acceptors": 4, "proposers": 4, "learners": 4}
+
+
+@pytest.mark.parametrize("variant", ["backup", *when_deep("system")])
+def test_a_coordinator_does_not_wait_for_a_node_that_the_trace_lacks(quorate, variant):
+    trace = CORPUS / f"two-phase-commit-{variant}" / "C06-decision-not-forced.itf.json"
+    code = "quorate.implementations.two_phase_commit.nodes:TwoPhaseNode"
+    ran = quorate("replay", trace, "--fixed", "--against", code)
+    assert ran.status == 0, ran.out
+    assert "led 6 of 6 steps" in ran.out
 
 
 def test_a_claim_that_another_cluster_could_not_judge_is_named():
