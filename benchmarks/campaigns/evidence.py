@@ -21,13 +21,14 @@ from quorate.checkers.code.conformance.campaign import run_campaign
 from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
 from quorate.checkers.code.conformance.result import Conformance, CoverageGoal, with_evidence
 from quorate.checkers.code.stages import CampaignStage
+from quorate.harness import Control
 from quorate.harness.evidence.record import recording
 from quorate.support import lifeline
 
 _FOLDER = Path(__file__).parents[1] / "projects"
 _PROJECTS = "election", "mergegate", "raft", "wallet"
 _ROUNDS = 5
-_STATES = 500
+_STATES = {Control.IN_PROCESS: 2000, Control.SCHEDULED: 500}  # for a few seconds of steps
 _BUDGET = 1.2
 _OPTIONS = ConformanceOptions(
     cover=CoverageGoal.EDGES,
@@ -35,7 +36,7 @@ _OPTIONS = ConformanceOptions(
     beyond=False,
     larger=None,
     workers=1,
-    max_states=_STATES,
+    max_states=None,
     time_limit=None,
     step_limit=10,
     progress=lambda _: None,
@@ -53,8 +54,9 @@ def measured(project: Path) -> None:
     """Print the row of a project, and end the process with its status."""
     model = find(str(project / "manifest.toml"))
     adapter = model.adapter(next(iter(model.adapters)))
+    most = _STATES[adapter.control]
     instances = (runnable(model, one.parameters, ()) for one in model.instances if not one.flaws)
-    graphs = (explore(instance, _STATES, None) for instance in instances)
+    graphs = (explore(instance, most, None) for instance in instances)
     explored = max(graphs, key=lambda one: one.graph.edges)
 
     def plain() -> Conformance:

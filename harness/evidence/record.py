@@ -40,8 +40,7 @@ ADAPTER_LINES = "lines of the adapter"
 REBOOTS = Kind.CRASH, Kind.RESTART
 OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
-_WATCHED = 100  # steps of an action, before any of them is routine
-_SAMPLED = 37  # The first steps show what an action changes, and then one in so many.
+_SAMPLED = 37  # The first steps of an action are watched closely, and then one in so many.
 _UNWATCHED = StepEvidence()
 _BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
 
@@ -114,6 +113,7 @@ class StepRecord(LineRecorder):
         self._sites: dict[tuple[str, int], Site] = {}
         self._probed_names: set[tuple[str, str]] = set()
         self._taken: Counter[tuple[str, bool]] = Counter()
+        self._routine: dict[str, list[_Step]] = {}
         self._imported = set(sys.modules)
         self._watched: set[str] = set()
         self._met: set[str] = set()
@@ -167,18 +167,30 @@ class StepRecord(LineRecorder):
         taken = self._taken[key]
         self._taken[key] = taken + 1
         self._step = step = _Step(label, is_alone=True)
-        if taken > _WATCHED and taken % _SAMPLED and not forbidden and self._is_routine(label):
-            step.is_watched = False
-            return
+        is_routine = taken >= _SAMPLED and not forbidden and self._is_routine(label)
+        if is_routine:
+            unwatched = _Step(label, is_alone=True, is_watched=False)
+            self._routine[label.action] = [unwatched] * _SAMPLED
         step.wants_search = taken < _SEARCHED or taken.bit_count() == 1
-        step.is_sample = taken < _SAMPLED or not taken % _SAMPLED
+        step.is_sample = is_routine or taken < _SAMPLED or not taken % _SAMPLED
         self._arm()
 
     def _is_routine(self, label: Label) -> bool:
-        """True if a campaign would learn nothing from the lines of one more such step."""
-        if not self.is_campaign or self.session is None or self.session.objects.lives:
+        """True if a campaign would learn nothing from the lines of the next such steps."""
+        if not self.is_campaign or label.kind in REBOOTS or self._routine.get(label.action):
             return False
         return label.kind in OF_NETWORK or self.table.has(Fact.WROTE, label.action)
+
+    def begins_routine(self, label: Label, session: SessionNotes | None) -> bool:
+        """Begin an allowed step in which only exceptions matter; False if it needs `begin`."""
+        steps = self._routine.get(label.action)
+        if not steps or session is None or session is not self.session or session.objects.lives:
+            return False
+        self.table.count(Fact.STEPS, label.action)
+        self._step = steps.pop()
+        self._step.caught.clear()
+        self._observers = 0
+        return True
 
     def _begin_unattended(self, label: Label, *, is_overlapping: bool) -> None:
         """Begin a step of a scheduled case, which lasts until the next one begins.
@@ -188,9 +200,8 @@ class StepRecord(LineRecorder):
         self.table.count(Fact.STEPS, label.action)
         self._finish()
         self.session = None
-        is_known = self.table.has(Fact.RAN, label.action) or self.table.has(
-            Fact.ALONE, label.action
-        )
+        has = self.table.has
+        is_known = has(Fact.RAN, label.action) or has(Fact.ALONE, label.action)
         if not (is_known or is_overlapping):
             wants_search = not self.table.has(Fact.SEARCHED, label.action)
             self._step = _Step(label, is_alone=False, wants_search=wants_search)
@@ -255,15 +266,14 @@ class StepRecord(LineRecorder):
     def note_allowed(self, before: Named, after: Named, result: object) -> None:
         """Hear that the step is one of the spec, and that `apply` has returned."""
         step = self._step
-        if step is None or self.session is None:
+        if step is None or self.session is None or not (step.is_watched or step.caught):
             return
         label = step.label
         if step.is_watched and step.work < Work.WRITER:
             self.table.note(Fact.ONLY_READ if step.work else Fact.ALONE, label.action)
         if label.kind is Kind.CRASH and not self.session.has_crashed:
             self.session.has_crashed = True
-            is_played = step.is_watched and not step.work
-            if is_played and all(_at_most_counts(before.get(x), after[x]) for x in after):
+            if not step.work and all(_at_most_counts(before.get(x), after[x]) for x in after):
                 self.table.note(Fact.IN_PLACE, label.action)
         if step.is_sample:
             self._note_changes(label.action, before, after)
@@ -282,9 +292,7 @@ class StepRecord(LineRecorder):
         for name, new in after.items():
             if (old := before.get(name)) != new:
                 self.table.note(Fact.CHANGED, name, action)
-                if not (
-                    isinstance(old, Mapping) and isinstance(new, Mapping) and len(old) == len(new)
-                ):
+                if not _has_same_keys(old, new):
                     self.table.note(Fact.NEW_KEYS, name)
 
     def observing(self, change: int) -> None:
@@ -334,8 +342,10 @@ class StepRecord(LineRecorder):
         return frame and self._sites.get((frame.f_code.co_filename, frame.f_lineno))
 
     def _note_birth(self, frame: FrameType) -> bool:
-        """Note an object that is being made. Return False if the code itself makes it."""
-        if self.session is not None and self.session.objects.entered:
+        """Note an object that is being made. True if the adapter may make others in a host."""
+        if self.session is not None:
+            if not self.session.objects.entered:
+                return False
             arguments = frame.f_locals
             self.session.objects.made(arguments.get("self"), arguments.values())
         return self._site_of(frame.f_back) is None
@@ -418,6 +428,10 @@ class StepRecord(LineRecorder):
         self._finish()
         self.session = None
         super().close()
+
+
+def _has_same_keys(old: object, new: object) -> bool:
+    return isinstance(old, Mapping) and isinstance(new, Mapping) and len(old) == len(new)
 
 
 def _at_most_counts(old: object, new: object) -> bool:

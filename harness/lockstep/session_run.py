@@ -375,11 +375,13 @@ class SessionRun:
         if label.action == ALL_ENDED and before == after:  # No code stands for it.
             self.evidence = StepEvidence()
             return
-        record = self._enter_record()
+        record = current_record()
         if record is None:
             self._take(label, before, after, None)
             return
-        record.begin(label, forbidden=forbidden)
+        if forbidden or not record.begins_routine(label, self._notes):
+            self._enter_record()
+            record.begin(label, forbidden=forbidden)
         is_refused = False
         try:
             self._take(label, before, after, record)
@@ -391,10 +393,9 @@ class SessionRun:
         finally:
             self.evidence = record.end(forbidden=forbidden, is_refused=is_refused)
 
-    def _enter_record(self) -> StepRecord | None:
+    def _enter_record(self) -> None:
         if (record := current_record()) is not None:
             self._notes = record.enter_session(self._notes)
-        return record
 
     def _take(self, label: Label, before: Named, after: Named, record: StepRecord | None) -> None:
         def apply() -> object:
