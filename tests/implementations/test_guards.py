@@ -25,3 +25,5 @@ def test_no_needed_guard_is_missing(model, code, monkeypatch, tmp_path):
     result = api.conform(model, against=code, stages=["guards"], workers=1)
     assert not result.evidence.result.divergences, result.reason
     assert not [str(doubt) for doubt in result.omissions if doubt.kind in BUG_KINDS]
+    if not result.evidence.result.guard_steps:
+        pytest.skip(f"the code was asked for no step: {result.reason}")
