@@ -6,6 +6,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from quorate.harness.designs import alongside
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.semantics import Semantics
 from quorate.traces.differences import parts_of
 from quorate.traces.display.events import message_of
@@ -13,7 +14,6 @@ from quorate.traces.trace import Trace
 
 from .layout import ClusterLayout
 from .results import SteeredTrace
-from .steering import FAULTS
 from .waypoints import share_of, waypoints_of
 
 
@@ -50,7 +50,7 @@ def deciding_step(
             is_held = message is not None and message in parts_of(tuple(run.states[-1]))
             has_parted = run.states[-1] != trace.states[number - 1]
             return DecidingStep(number, may_lack_message=has_parted and not is_held)
-        if waypoint.label.kind in FAULTS:
+        if waypoint.label.kind in BY_ENVIRONMENT:
             continue
         share = share_of(alternative.state, layout.hosts[waypoint.host])
         if any(share.get(name) != waypoint.state.get(name) for name in reported):

@@ -14,6 +14,7 @@ from random import Random
 from typing import NamedTuple
 
 from quorate.harness.guarantees import NetworkGuarantee
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.nodes.events import EventKind
 from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
 from quorate.harness.nodes.schedule import NodeStep
@@ -30,7 +31,6 @@ _MOST_STEPS = 300  # for one step of the trace
 _LONGEST_WAIT = 6  # typical time-outs
 _ROUNDS = 4
 _WRITES = (0, 0, 1, 1, 1, 1, 2, 100)  # before a crash inside an event; the last stands for all
-FAULTS = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 
 
 class Obstacle(NamedTuple):
@@ -105,7 +105,7 @@ class Steering:
             before = self._tester.monitor.share(waypoint.host)
             if reason := self._reach(waypoint, self._last_audience(waypoint, later)):
                 obstacles[waypoint.number] = self._obstacle(waypoint, reason, before, start)
-            elif self._is_visible(waypoint) and waypoint.label.kind not in FAULTS:
+            elif self._is_visible(waypoint) and waypoint.label.kind not in BY_ENVIRONMENT:
                 for number, obstacle in obstacles.items():
                     if self._has_caught_up(waypoints[number - 1], waypoint):
                         obstacles[number] = obstacle._replace(is_overcome=True)
@@ -117,7 +117,7 @@ class Steering:
 
     def _obstacle(self, waypoint: Waypoint, reason: str, before: Named, start: int) -> Obstacle:
         """Describe a step that was tried in vain, from the position `start` of the history on."""
-        if waypoint.label.kind in FAULTS:
+        if waypoint.label.kind in BY_ENVIRONMENT:
             return Obstacle(reason)
         if self._only_counts_otherwise(waypoint, before):
             return Obstacle(reason, is_faced=True, is_overcome=True)
@@ -140,7 +140,7 @@ class Steering:
 
     def _has_caught_up(self, missed: Waypoint, followed: Waypoint) -> bool:
         """True if the step that was just followed shows that the code did without another."""
-        if missed.label.kind in FAULTS:
+        if missed.label.kind in BY_ENVIRONMENT:
             return False
         if not self._is_visible(missed):
             return followed.host == missed.host or followed.sent_in == missed.number
@@ -224,7 +224,7 @@ class Steering:
         def has_followed() -> bool:
             return is_visible and not unmet()
 
-        if kind in FAULTS:
+        if kind in BY_ENVIRONMENT:
             return self._fault(waypoint)
         if has_followed() and kind is not Kind.DELIVER:
             return ""
