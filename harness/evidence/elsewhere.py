@@ -64,7 +64,8 @@ def _leaves_project(frame: FrameType) -> bool:
         return not is_own(file) and not is_tools_frame(frame)
     is_direct = frame.f_back is not None and is_own(frame.f_back.f_code.co_filename)
     is_of_loop = frame.f_code.co_name.startswith(("sock_", "run_in_executor", "popen"))
-    return is_direct and (is_of_loop or module_of(frame).startswith(_REACHING))
+    is_new_thread = frame.f_code.co_qualname == "Thread.__init__"
+    return is_direct and (is_of_loop or is_new_thread or module_of(frame).startswith(_REACHING))
 
 
 def _is_outward(function: Any) -> bool:

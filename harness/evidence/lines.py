@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+import copy
 import gc
 import sys
+import threading
+import traceback
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
+from enum import StrEnum
+from functools import cache
+from importlib.machinery import SourceFileLoader
 from types import CodeType, FrameType, FunctionType, ModuleType
+from typing import Any
 
 from quorate.language.base.diagnostics import read_source
 from quorate.language.cpython.reachable_code import nested
 from quorate.support.files import from_here
 
+from ..user_errors import is_own
 from .modules import OURS
 from .ownership import reachable_functions
-from .probes import Site, Switch, linked, probed_source
+from .probes import ProbedSource, Site, Switch, linked, probed_source, without_probes
 from .summary import FileLines
 from .table import SharedTable
 
@@ -22,6 +31,18 @@ __tracebackhide__ = True  # for pytest
 
 CODE_LINES = "lines of the code"
 _RAN = "lines that ran"
+_BYTECODE_READERS = {"numba", "marshal"}  # They cannot handle a probe.
+_PROCESS_STARTERS = {"subprocess", "multiprocessing", "ProcessPoolExecutor"}
+
+
+class Gap(StrEnum):
+    """The reasons for which lines may have run without a report."""
+
+    BYTECODE = "{} imports a library that reads bytecode"
+    CACHE = "a cache in {} already had answers"
+    PROCESS = "{} may run code in another process"
+    THREAD = "a thread of {} was already running"
+    UNWATCHED = "a part of {} ran before it could be watched"
 
 
 class ProbedFile(Switch):
@@ -52,6 +73,11 @@ class ProbedFile(Switch):
         self._recorder.gathered(results)
         return results
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """A function that is pickled by value gets a switch that is off, and needs no Quorate."""
+        self._recorder.note_gap(Gap.PROCESS, self._file)
+        return type, ("Off", (), {"armed": bytes(len(self.sites)), "gathered": copy.copy})
+
 
 class LineRecorder:
     """Gives functions their probes until it is closed."""
@@ -60,32 +86,70 @@ class LineRecorder:
         self.table = SharedTable()
         self.probed: list[ProbedFile] = []
         self._originals: dict[FunctionType, CodeType] = {}
+        self._copies: dict[str, dict[CodeType, CodeType]] = {}
 
     def watch(self, functions: Iterable[FunctionType], topic: str = CODE_LINES) -> list[Site]:
         """Probe those functions whose source is at hand, and list their lines under a topic."""
         by_file = defaultdict(list)
         for function in functions:
             by_file[function.__code__.co_filename].append(function)
-        return [site for file in by_file for site in self._watch(file, by_file[file], topic)]
-
-    def _watch(self, file: str, functions: list[FunctionType], topic: str) -> list[Site]:
-        try:
-            source = probed_source(file, read_source(file), is_adapters=topic != CODE_LINES)
-        except (OSError, SyntaxError, ValueError, RecursionError):
+        sources = dict(_sources(by_file, is_adapters=topic != CODE_LINES))
+        for file, source in sources.items():
+            if source.imports & _BYTECODE_READERS:
+                self.note_gap(Gap.BYTECODE, file)
+            if source.imports & _PROCESS_STARTERS and topic == CODE_LINES:
+                self.note_gap(Gap.PROCESS, file)
+        if self.table.notes(Gap.BYTECODE):  # It may be given the functions of any file.
             return []
+        return [site for x in sources for site in self._watch(x, sources[x], by_file[x], topic)]
+
+    def _watch(
+        self, file: str, source: ProbedSource, functions: list[FunctionType], topic: str
+    ) -> list[Site]:
         switch = ProbedFile(self, file, source.sites)
         self.probed.append(switch)
         watched: set[CodeType] = set()
+        copies = self._copies.setdefault(file, {})
         for function in functions:
-            if (copy := source.copies.get(function.__code__)) is not None:
-                watched.update(nested(function.__code__))
-                self._originals[function] = function.__code__
-                function.__code__ = linked(copy, switch)
+            plain = without_probes(function.__code__)  # It may stem from an earlier recording.
+            if plain in source.copies:
+                watched.update(nested(plain))
+                self._originals.setdefault(function, function.__code__)
+                function.__code__ = copies[plain] = linked(source.copies[plain], switch)
+        if not watched.isdisjoint(_running_in_other_threads()):
+            self.note_gap(Gap.THREAD, file)
         sites = [site for site in source.sites if site.function.code in watched]
         for site in sites:
             for line in site.lines:
                 self.table.add(topic if site.function.is_expected else f"other {topic}", file, line)
         return sites
+
+    @contextmanager
+    def following_reloads(self) -> Iterator[None]:
+        """Give a watched file its probes whenever it is imported again."""
+        load = SourceFileLoader.get_code
+
+        def get_code(loader: SourceFileLoader, fullname: str) -> CodeType | None:
+            code = load(loader, fullname)
+            if code is None or code.co_filename not in self._copies:
+                return code
+            return _replaced(code, self._copies[code.co_filename])
+
+        SourceFileLoader.get_code = get_code  # type: ignore[method-assign, assignment]
+        try:
+            yield
+        finally:
+            SourceFileLoader.get_code = load  # type: ignore[method-assign]
+
+    def note_gap(self, gap: Gap, file: str) -> None:
+        """Note that lines of the project may run unseen."""
+        if is_own(file):
+            self.table.note(gap, file)
+
+    def gaps(self) -> str:
+        """The reasons for which lines may have run unseen, each with its first file."""
+        found = ((gap, file) for gap in Gap for (file,) in self.table.notes(gap)[:1])
+        return "; ".join(gap.format(from_here(file)) for gap, file in found)
 
     def reached(self, file: ProbedFile, number: int, frame: FrameType) -> None:
         """Hear of a probe that has fired."""
@@ -114,6 +178,30 @@ class LineRecorder:
         """Give the functions their own code again."""
         for function, code in self._originals.items():
             function.__code__ = code
+
+
+def _sources(files: Iterable[str], *, is_adapters: bool) -> Iterator[tuple[str, ProbedSource]]:
+    for file in files:
+        with suppress(OSError, SyntaxError, ValueError, RecursionError):
+            yield file, probed_source(file, read_source(file), is_adapters=is_adapters)
+
+
+def _replaced(code: CodeType, copies: dict[CodeType, CodeType]) -> CodeType:
+    constants = (_replaced(x, copies) if isinstance(x, CodeType) else x for x in code.co_consts)
+    return copies.get(code) or code.replace(co_consts=tuple(constants))
+
+
+def _running_in_other_threads() -> Iterator[CodeType]:
+    for thread, innermost in sys._current_frames().items():
+        if thread != threading.get_ident():
+            yield from (frame.f_code for frame, _ in traceback.walk_stack(innermost))
+
+
+def with_cached_answers(modules: list[ModuleType]) -> set[FunctionType]:
+    """The functions that a call may not reach, since `functools` has kept their answers."""
+    kind: type = type(cache(len))
+    caches: list[Any] = [x for module in modules for x in vars(module).values() if type(x) is kind]
+    return {one.__wrapped__ for one in caches if one.cache_info().currsize}
 
 
 def functions_of(modules: list[ModuleType]) -> list[FunctionType]:

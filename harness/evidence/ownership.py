@@ -48,7 +48,7 @@ class ImplementationCode:
         if (code.co_filename, code.co_qualname.partition(".")[0]) in self._of_spec:
             return False
         is_known = code.co_filename in self._files or is_own(code.co_filename)
-        return is_known and code.co_name != "project"
+        return is_known and not (code.co_name == "project" and code.co_filename in self._mixed)
 
     def is_separate(self, file: str) -> bool:
         """True for a file without a session or a spec, unless only the spec has imported it."""

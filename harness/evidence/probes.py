@@ -82,9 +82,10 @@ class ProbedSource:
         tree = ast.parse(source)
         plain = _compiled(tree, file)
         self.sites: list[Site] = []
+        self.imports = set(syntax.imported_names(tree))
         self._is_adapters = is_adapters
         self._codes = {(code.co_firstlineno, code.co_name): code for code in plain}
-        self._on_import = set(syntax.called_on_import(tree))
+        self._on_import = set(syntax.called_on_import(tree, self.imports))
         self._order: dict[int, int] = {}
         for parent in list(ast.walk(tree)):
             if isinstance(parent, ast.Module | ast.stmt | ast.ExceptHandler | ast.match_case):
@@ -211,12 +212,22 @@ def linked(code: CodeType, switch: Switch) -> CodeType:
     )
 
 
+def switch_of(code: CodeType) -> Switch | None:
+    """The switch that a function's probes call, if it has any."""
+    return next((one for one in code.co_consts if isinstance(one, Switch)), None)
+
+
+def without_probes(code: CodeType) -> CodeType:
+    """The function that a copy stands for, or else the function itself."""
+    switch = switch_of(code)
+    codes = (site.function.code for site in (switch.sites if switch else ()))
+    return next((one for one in codes if one.co_firstlineno == code.co_firstlineno), code)
+
+
 def as_written(code: CodeType, offset: int) -> tuple[CodeType, int]:
     """The function without probes that a copy stands for, and the same instruction there."""
-    sites = (site for one in code.co_consts if isinstance(one, Switch) for site in one.sites)
-    codes = (site.function.code for site in sites)
-    plain = next((one for one in codes if one.co_firstlineno == code.co_firstlineno), None)
-    if plain is None:
+    plain = without_probes(code)
+    if plain is code:
         return code, offset
     earlier = [(x.opname, x.positions) for x in written_instructions(code) if x.offset <= offset]
     twins = [x for x in dis.get_instructions(plain) if (x.opname, x.positions) == earlier[-1]]

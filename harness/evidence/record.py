@@ -26,10 +26,10 @@ from ..assumptions import played_actions
 from ..direct import DirectAdapter
 from ..user_errors import BUGS, is_adapters_module, is_own, module_of, raised_by_code
 from .elsewhere import CallSearch
-from .lines import LineRecorder, ProbedFile, functions_of
+from .lines import Gap, LineRecorder, ProbedFile, functions_of, with_cached_answers
 from .modules import OURS, has_flaws, is_code
 from .ownership import ImplementationCode
-from .probes import Handler, ProbedFunction, Site
+from .probes import Handler, ProbedFunction, Site, switch_of
 from .summary import CodeRan, Refuser, StepEvidence
 from .survivors import HostedObjects
 from .syntax import CONSTRUCTORS, Work
@@ -65,6 +65,7 @@ class Fact(StrEnum):
     ELSEWHERE = auto()  # A step had work done without probes.
     HEARTBEAT = auto()
     HELPER = auto()  # A function ran that stands beside the session.
+    HELPER_WROTE = auto()  # It may have changed something, so it may be the code.
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
@@ -111,12 +112,12 @@ class StepRecord(LineRecorder):
         self.session: SessionNotes | None = None
         self._step: _Step | None = None
         self._sites: dict[tuple[str, int], Site] = {}
-        self._probed_names: set[tuple[str, str]] = set()
         self._taken: Counter[tuple[str, bool]] = Counter()
         self._routine: dict[str, list[_Step]] = {}
         self._imported = set(sys.modules)
         self._watched: set[str] = set()
         self._met: set[str] = set()
+        self._has_unseen_thread = False
         self._is_alert = False
         self._observers = 0
 
@@ -136,8 +137,10 @@ class StepRecord(LineRecorder):
             self._sites.update(((file, line), site) for line in site.span)
             if self.code.is_separate(file):
                 self.table.note("separate")
-        for site in (*of_code, *self.watch(adapters, ADAPTER_LINES)):
-            self._probed_names.add((site.function.code.co_filename, site.function.code.co_qualname))
+        self.watch(adapters, ADAPTER_LINES)
+        for function in with_cached_answers(modules).intersection(code):
+            self.note_gap(Gap.CACHE, function.__code__.co_filename)
+        self._has_unseen_thread = bool(self.table.notes(Gap.THREAD))
 
     def _watch_newcomers(self) -> None:
         """Probe the modules that were imported late, or that no import statement leads to."""
@@ -148,7 +151,10 @@ class StepRecord(LineRecorder):
             names = [x for x in self._met - self._watched if not x.startswith(OURS) and is_code(x)]
             self._met.clear()
             modules = [sys.modules[name] for name in sorted(names) if not has_flaws(name)]
+            known = len(self.functions)
             self.watch_modules([one for one in modules if not is_adapters_module(vars(one))])
+            for function in list(self.functions)[known:]:
+                self.note_gap(Gap.UNWATCHED, function.code.co_filename)
 
     # -- steps -------------------------------------------------------------------------------------
 
@@ -231,7 +237,7 @@ class StepRecord(LineRecorder):
         self._arm()
         if step.search is not None:
             step.search.is_over = True
-        if step.is_elsewhere and step.work < Work.WRITER:
+        if (step.is_elsewhere or self._has_unseen_thread) and step.work < Work.WRITER:
             self.table.note(Fact.ELSEWHERE, step.label.action)
 
     def end(self, *, forbidden: bool, is_refused: bool) -> StepEvidence:
@@ -337,6 +343,8 @@ class StepRecord(LineRecorder):
         if function.code.co_name not in CONSTRUCTORS or step.label.kind in REBOOTS:
             step.is_elsewhere |= function.is_method
             self.table.note(Fact.HELPER, step.label.action)
+            if function.work is Work.WRITER:
+                self.table.note(Fact.HELPER_WROTE)
 
     def _site_of(self, frame: FrameType | None) -> Site | None:
         return frame and self._sites.get((frame.f_code.co_filename, frame.f_lineno))
@@ -402,12 +410,13 @@ class StepRecord(LineRecorder):
                 self.table.note(Fact.BUILT, step.label.action)
                 self._credit(step, Work.GETTER)
         elif is_own(code.co_filename) or has_flaws(module_of(frame)):
-            outermost = code.co_qualname.partition(".<locals>")[0]
-            is_probed = (code.co_filename, outermost) in self._probed_names
-            has_no_probes = not is_probed or code.co_name == "<lambda>"
+            is_inline = code.co_name.endswith(("comp>", "<genexpr>"))
+            has_no_probes = not is_inline and switch_of(code) not in self.probed
             if has_no_probes and not self.code.is_known_not_to_own(code):
                 step.is_elsewhere = True
                 self._met.add(module_of(frame))
+                if any(function.code == code for function in self.functions):
+                    self.note_gap(Gap.UNWATCHED, code.co_filename)
 
     def gathered(self, results: object) -> None:
         """See `LineRecorder`."""
@@ -494,7 +503,7 @@ def recording(
     home = adapter.implementation if isinstance(adapter, DirectAdapter) else type(adapter)
     if module is None or not is_code(module.__name__):
         module = inspect.getmodule(home) or ModuleType("adapter")
-    with closing(StepRecord(adapter, spec, module)) as record:
+    with closing(StepRecord(adapter, spec, module)) as record, record.following_reloads():
         record.is_campaign = is_campaign
         record.watch_modules(record.code.modules)
         _record = record

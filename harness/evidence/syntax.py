@@ -128,13 +128,23 @@ def does_nothing(statement: ast.stmt) -> bool:
     return isinstance(statement, ast.Pass | ast.Continue | ast.Break)
 
 
-def called_on_import(node: ast.AST) -> Iterator[str]:
-    """Yield the names of decorators, and of functions that are called outside any function."""
+def imported_names(tree: ast.Module) -> Iterator[str]:
+    """Yield the packages and the names that a file imports, also inside functions."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.alias):
+            yield node.name.partition(".")[0]
+        elif isinstance(node, ast.ImportFrom) and node.module:
+            yield node.module.partition(".")[0]
+
+
+def called_on_import(node: ast.AST, imported: set[str]) -> Iterator[str]:
+    """Yield the names of a file's own decorators, and of its functions that its import calls."""
     used = [node.func] if isinstance(node, ast.Call) else getattr(node, "decorator_list", [])
-    yield from (ast.unparse(one).rpartition(".")[2] for one in used)
+    paths = (ast.unparse(one).split(".") for one in used)
+    yield from (path[-1] for path in paths if path[0] not in imported)
     for child in used if isinstance(node, Definition) else ast.iter_child_nodes(node):
         if not (isinstance(child, ast.If) and "__main__" in ast.unparse(child.test)):
-            yield from called_on_import(child)
+            yield from called_on_import(child, imported)
 
 
 def is_stub(function: Definition) -> bool:

@@ -16,6 +16,7 @@ from quorate.support.suggestions import suggestion
 
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
+from .lines import Gap
 from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
@@ -40,6 +41,8 @@ class RecordReader:
             files = ()  # Another process may run its own copy of them.
         elif not (files or is_elsewhere):
             files = record.files(ADAPTER_LINES)
+        if not files or any(file.missed for file in files):
+            unseen = "; ".join(filter(None, (record.gaps(), unseen)))
         self.evidence = Evidence(files, actions, unseen)
 
     def _action(self, name: str) -> ActionEvidence:
@@ -104,7 +107,9 @@ class RecordReader:
     def ran_no_code(self) -> bool:
         """True if the code was seen to stand still in every step."""
         table = self._table
-        if table.notes(Fact.WORKED) or UNTRACEABLE & self._record.code.imports:
+        if table.notes(Fact.WORKED) or table.has(Fact.HELPER_WROTE):
+            return False
+        if UNTRACEABLE & self._record.code.imports or table.notes(Gap.CACHE):
             return False
         taken = [action for action in self.evidence.actions if action.steps]
         others = [action for action in taken if self._kinds[action.action] not in REBOOTS]

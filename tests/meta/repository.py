@@ -100,6 +100,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
         r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",
         *("lifeline", "support.supervisor", "support.keeper", "implementations.batch"),
         "harness.event_loop.escapes",  # It refuses them.
+        "harness.evidence.lines",  # It looks for their imports.
     ),
 )
 CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")

@@ -31,7 +31,7 @@ class NodeLines:
             if not unseen and not recorder.watch(self._functions()):
                 unseen = "no source of the nodes was found in the project"
             yield
-            self.evidence = Evidence(recorder.files(), unseen=unseen)
+            self.evidence = Evidence(recorder.files(), unseen=recorder.gaps() or unseen)
 
     def _functions(self) -> list[FunctionType]:
         plan = self._plan

@@ -208,7 +208,93 @@ def test_code_without_probes_is_not_taken_for_none(tested, parts, control):
     assert not result.evidence.played
     if "socket" in parts.get("redeem", ""):
         assert result.evidence.files == result.never_ran == ()
-    assert bool(result.evidence.unseen) == (redeem_of(result).ran is CodeRan.UNSEEN)
+    if "shop_late" in parts.get("redeem", ""):
+        assert "shop_late.py ran before it could be watched" in result.evidence.unseen
+    else:
+        assert bool(result.evidence.unseen) == (redeem_of(result).ran is CodeRan.UNSEEN)
+
+
+PAY = "def pay(disk): disk.paid += 1\n"
+LOOP = "def work():\n  while disk := ({}): disk.paid += 1; {}\n"
+PRIMED = LOOP.format("yield", "") + "pay = work().send; pay(None)"
+THREAD = LOOP.format("jobs.get()", "jobs.task_done()") + (
+    "import queue, threading; jobs = queue.Queue()\n"
+    "threading.Thread(target=work, daemon=True).start()"
+)
+BY_VALUE = """import pickle, ray.cloudpickle
+def pay(disk):
+    def more(paid): return paid + 1
+    disk.paid = pickle.loads(ray.cloudpickle.dumps(more))(disk.paid)
+"""
+USE = "shop_more.pay(self.disk)"
+
+
+@pytest.fixture
+def with_module(tested, tmp_path):
+    def run(source, redeem=USE):
+        (tmp_path / "shop_more.py").write_text(source)
+        top = RIGHT["top"] + "\nimport importlib, runpy, threading, shop_more"
+        result = tested(redeem, top=top)
+        assert (result.agreement, doubted(result)) == (ConformanceVerdict.CONFORMS, [])
+        return result.evidence
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("source", "redeem"),
+    [
+        (PAY, f"importlib.reload(shop_more); {USE}"),
+        (PAY.replace("pay", "project"), USE.replace("pay", "project")),
+    ],
+    ids=["reloaded", "named as in a session"],
+)
+def test_each_campaign_has_the_lines_of_a_module(with_module, source, redeem):
+    for _ in range(2):
+        evidence = with_module(
+            f"{source}def get(): return 1\nimport os; os.environ.get('')", redeem
+        )
+        assert (evidence.files[-1].ran, evidence.files[-1].missed) == ((1,), (2,))
+
+
+@pytest.mark.parametrize(
+    ("source", "redeem", "reason"),
+    [
+        (PAY, "runpy.run_path(shop_more.__file__)['pay'](self.disk)", "could be watched"),
+        (PRIMED, USE, "could be watched"),
+        ("import marshal\n" + PAY[:-1] + "; marshal.dumps(pay.__code__)", USE, "bytecode"),
+        ("import subprocess\n" + PAY, USE, "another process"),
+        (PAY, f"threading.Thread(); {PLAY}", "any code of redeem"),
+    ],
+    ids=["runpy", "generator", "marshal", "subprocess", "new_thread"],
+)
+def test_lines_that_may_have_run_unseen_are_named(with_module, source, redeem, reason):
+    assert reason in with_module(source, redeem).unseen
+
+
+def test_a_thread_that_the_import_starts_may_do_the_work(with_module):
+    evidence = with_module(THREAD, "shop_more.jobs.put(self.disk); shop_more.jobs.join()")
+    sys.modules["shop_more"].jobs.put(None)
+    assert "already running" in evidence.unseen
+
+
+def test_a_cache_may_answer_for_the_code(tested, tmp_path):
+    source = "import functools\n@functools.cache\ndef more(paid): return paid + 1"
+    (tmp_path / "shop_more.py").write_text(source)
+    top = RIGHT["top"] + "\nfrom shop_more import more; more(0); more(1)"
+    result = tested("self.disk.paid = more(self.disk.paid)", top=top)
+    assert result.agreement is ConformanceVerdict.CONFORMS
+    assert "cache" in result.evidence.unseen
+
+
+def test_a_function_can_be_pickled_by_value(with_module):
+    pytest.importorskip("ray")
+    assert "another process" in with_module(BY_VALUE).unseen
+
+
+def test_a_function_in_the_adapters_file_may_be_the_code(tested):
+    result = tested("pay(self.disk)", top=f"{RIGHT['top']}\n{PAY}")
+    assert result.agreement is ConformanceVerdict.CONFORMS
 
 
 def test_a_module_that_is_imported_late_has_its_lines(tested):
