@@ -227,6 +227,8 @@ def pay(disk):
     disk.paid = pickle.loads(ray.cloudpickle.dumps(more))(disk.paid)
 """
 USE = "shop_more.pay(self.disk)"
+# The suite's own wrapper of the constructor would count as code.
+NEW_THREAD = "from quorate.tests import forks; forks._init(object.__new__(threading.Thread))"
 
 
 @pytest.fixture
@@ -264,7 +266,7 @@ def test_each_campaign_has_the_lines_of_a_module(with_module, source, redeem):
         (PRIMED, USE, "could be watched"),
         ("import marshal\n" + PAY[:-1] + "; marshal.dumps(pay.__code__)", USE, "bytecode"),
         ("import subprocess\n" + PAY, USE, "another process"),
-        (PAY, f"threading.Thread(); {PLAY}", "any code of redeem"),
+        (PAY, f"{NEW_THREAD}; {PLAY}", "any code of redeem"),
     ],
     ids=["runpy", "generator", "marshal", "subprocess", "new_thread"],
 )
