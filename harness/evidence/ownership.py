@@ -134,4 +134,10 @@ def _classes(module: ModuleType) -> Iterator[type]:
 
 def _adapts(kind: type) -> bool:
     """True for the class of an adapter or of a session."""
-    return {"control", "start"} <= {*dir(kind)} or {"project", "close"} <= {*dir(kind)}
+    names = set(dir(kind))
+    if {"control", "start"} <= names:
+        return True
+    if not {"project", "close"} <= names:
+        return False
+    # Only a session for processes can do without `apply`.
+    return "apply" in names or uses_harness(vars(sys.modules.get(kind.__module__, kind)))

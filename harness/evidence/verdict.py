@@ -21,6 +21,7 @@ from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
 
+_ONLY_PERIODIC = "a loop that sleeps did run, but its lines count for no step"
 NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
 _RULES = "0.4"
 
@@ -127,7 +128,10 @@ class RecordReader:
         missed = {place.text for place in self.never_ran()}
         imported = {name for module in self._record.code.adapter_modules for name in vars(module)}
         if self._table.notes(Fact.HELPER) or "sqlite3" in self._record.code.imports:
-            imported.clear()  # The code may be those functions of the adapter's file, or its SQL.
+            # The code may be those functions of the adapter's file, or its SQL.
+            if not self.evidence.lines_ran:
+                return False
+            imported.clear()
         for function in (one for one in functions if one.code.co_qualname in missed):
             owner = function.code.co_qualname.partition(".")[0]
             if function.has_memory or f"{owner}.__init__" in names:
@@ -152,7 +156,9 @@ class RecordReader:
             "none of the code ran in these steps, so let `apply` call it, or add "
             f"`{line}` to the adapter if it is meant to play them"
         )
-        for doubt in OmissionKind.UNDRIVEN_ACTION.each(names):
+        for name in names:
+            has_beaten = self._table.has(Fact.HEARTBEAT, name)
+            doubt = OmissionKind.UNDRIVEN_ACTION.of(name, _ONLY_PERIODIC if has_beaten else "")
             yield replace(doubt, own_remedy=remedy, since=_RULES)
 
     def _survivors(self) -> Iterator[Omission]:

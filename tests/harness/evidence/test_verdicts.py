@@ -186,6 +186,20 @@ def test_a_background_task_counts_if_it_does_the_work(tested, task, redeem, doub
     begin = f"self.task = asyncio.create_task(self.till.{task})"
     result = tested(f"{redeem}; await asyncio.sleep(1)", begin=begin, control="SCHEDULED")
     assert doubted(result) == doubts
+    assert all("did run" in doubt.detail for doubt in result.left_out if doubt.since)
+
+
+def test_a_function_in_the_adapters_file_may_be_the_code_beside_unused_classes(tested):
+    top = "import shop_code\nDisk = Till = lambda *_: types.SimpleNamespace(paid=0)"
+    result = tested(
+        "self.disk.paid = more(self.disk.paid)", top=f"{top}\ndef more(n): return n + 1"
+    )
+    assert result.agreement is ConformanceVerdict.CONFORMS
+
+
+def test_code_may_have_the_methods_project_and_close(with_module):
+    source = "class View:\n  def project(self, disk): disk.paid += 1\n  def close(self): ..."
+    assert with_module(source, "shop_more.View().project(self.disk)").files[-1].ran == (2,)
 
 
 @both_controls
