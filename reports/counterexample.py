@@ -16,6 +16,7 @@ from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaRecord, TlaValue
 from quorate.language.values.universe import Universe
+from quorate.support.omissions import limits_among
 from quorate.traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
 from quorate.traces.claims.properties import PropertyOnTrace, property_values
 from quorate.traces.differences import FieldDiff
@@ -355,6 +356,7 @@ def replay_lane(title: str, result: ReplayResult, told: ReplayVerdict | None) ->
     """The lane of a replay, which `told` interprets."""
     parted = result.on == IMPLEMENTATION and result.outcome in PARTED
     why = result.reason_parts
+    limits = {str(limit) for limit in limits_among(result.omissions)}
     return ReplayLane(
         title=title,
         outcome=result.outcome,
@@ -362,7 +364,7 @@ def replay_lane(title: str, result: ReplayResult, told: ReplayVerdict | None) ->
         parts=result.step if parted else None,
         reason=why.happened if why and result.differences else result.reason,
         differences=result.differences,
-        notes=result.notes,
+        notes=tuple(f"not checked: {note}" if note in limits else note for note in result.notes),
         statements=tuple(statement_lines(result.statements, said=result.reason)),
         reading=told,
         allowed=result.allowed,

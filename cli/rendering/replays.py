@@ -45,8 +45,10 @@ def replay_details(outcomes: list[ReplayedFile]) -> Iterator[ScreenSection]:
         yield from outcome.details
     if len(outcomes) > 1:
         records = [outcome.code_evidence for outcome in outcomes if outcome.code_evidence]
-        if any(evidence.lines for evidence in records):
-            yield lines_that_ran(records)
+        if recorded := sum(evidence.lines > 0 for evidence in records):
+            others = len(outcomes) - recorded
+            proviso = f", not counting {others:,} of the traces" if others else ""
+            yield lines_that_ran(records) + proviso
         yield from more("each in full")
 
 

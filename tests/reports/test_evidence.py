@@ -5,11 +5,18 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.running.replay_verdict import ReplayedFile
+from quorate.cli.rendering.replays import replay_details
 from quorate.harness.evidence.summary import Evidence, FileLines
+from quorate.harness.replay import IMPLEMENTATION, ReplayResult, omitting
+from quorate.reports.counterexample import replay_lane
 from quorate.reports.evidence.sources import code_sources
 from quorate.reports.evidence.words import evidence_lines
+from quorate.support.omissions import OmissionKind
+from quorate.support.results import Status
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import edited, write
+from quorate.traces.trace import Outcome
 
 __all__ = ["own_imports", "quorate"]
 
@@ -167,3 +174,20 @@ def test_code_that_breaks_a_claim_is_not_said_to_conform(quorate, lamp, monkeypa
     ran = quorate("conform", "lamp")
     assert ran.status == 0
     assert ran.out.startswith("warning: ")
+
+
+def test_a_sum_of_replays_says_if_it_leaves_traces_out():
+    evidence = Evidence((FileLines("bulb.py", executable=(1, 2), ran=(1,)),))
+    plain = ReplayedFile(path=Path("plain"), status=Status.HOLDS, reason="", code_evidence=evidence)
+    race = ReplayedFile(path=Path("race"), status=Status.HOLDS, reason="")
+    lines = "1 of 2 lines of the code ran"
+    assert next(replay_details([plain, plain])) == lines
+    assert next(replay_details([plain, race])) == f"{lines}, not counting 1 of the traces"
+
+
+def test_the_page_does_not_tell_a_limit_of_a_replay_as_an_event():
+    outcome = Outcome.REPRODUCED
+    result = ReplayResult(outcome, IMPLEMENTATION, 1, None, "", outcome, 1, notes=("a remark",))
+    limit = OmissionKind.REPLAYED_CRASH.of()
+    lane = replay_lane("code", omitting(result, [limit]), None)
+    assert lane.notes == ("a remark", f"not checked: {limit}")
