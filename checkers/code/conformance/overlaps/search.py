@@ -272,9 +272,9 @@ class OverlapTester(CaseRunner):
         """Note the cases that have run, and return those that have failed."""
         results = list(zip(aimed, found, strict=False))
         if search.is_late or self.was_interrupted:  # An earlier turn may have aimed at others.
-            results = [
-                (case, x) for (work, case), x in self.finished.items() if work == self._judged
-            ]
+            finished = self.finished.items()
+            earlier = {case: x for (work, case), x in finished if work == self._judged}
+            results = list((earlier | dict(results)).items())
         judged = [
             (case and case.at(original), has_failed) for original, (case, has_failed) in results
         ]

@@ -148,6 +148,7 @@ class CaseRunner(ABC):
         self.finished: dict[tuple[Hashable, Any], Any] = {}
         """The result for each function and item, so that a search that begins anew repeats none."""
         self._failed = mmap.mmap(-1, 1)  # a flag that workers share
+        self._cut = mmap.mmap(-1, 1)  # another, for a run that a deadline has cut off
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
@@ -249,6 +250,7 @@ class CaseRunner(ABC):
             return self.run_case(case, work, looks=False)
         if ending is not None:
             self._failed[0] = True
+            self._cut[0] |= ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over
         _raise_if_ours(ending)
         return next(iter(found), None), ending
 
@@ -319,7 +321,9 @@ class CaseRunner(ABC):
         if self.share < 1 or self.was_interrupted:
             self.has_paused |= len(found) < wanted
         for first, own in enumerate(shares if deadline is not NO_DEADLINE else ()):
-            self.finished.update(zip(keys[first:wanted:workers], own, strict=False))
+            whole = own[:-1] if self._cut[0] else own
+            self.finished.update(zip(keys[first:wanted:workers], whole, strict=False))
+        self._cut[0] = False
         if stopped[0]:
             raise KeyboardInterrupt
         return found
