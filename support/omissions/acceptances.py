@@ -23,6 +23,7 @@ _UNREACHED_KINDS = frozenset(
         OmissionKind.UNCRASHED_HOST,
         OmissionKind.UNPLACED_CRASH,
         OmissionKind.UNOWNED_STEP,
+        OmissionKind.UNINTERRUPTED,
         OmissionKind.UNSHARED_STEP,
         OmissionKind.UNREACHED_WITNESS,
         OmissionKind.CONSTANT_VARIABLE,

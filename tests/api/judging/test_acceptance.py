@@ -271,9 +271,10 @@ def test_a_strict_pass_says_why_a_doubt_has_not_stopped_it(quorate, project, wit
     assert note not in " ".join(quorate("ci", "--no-cache").out.split())
 
 
-def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt):
+@pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, OmissionKind.UNINTERRUPTED])
+def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt, kind):
     project(LARGE, CODE, hidden())
-    with_doubt(OmissionKind.UNCRASHED_HOST.of("spill"))
+    with_doubt(kind.of("spill"))
     assert quorate("ci", "--no-cache").status == 3
     with_doubt(OmissionKind.CUT_SHORT.of("crashes inside steps"))
     assert quorate("ci", "--no-cache").status == 0
