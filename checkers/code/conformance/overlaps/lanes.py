@@ -213,7 +213,7 @@ class LaneRun:
 
     async def _in_lane(self, step: OverlappingStep, *, may_be_dropped: bool, is_last: bool) -> None:
         driver = self.driver
-        take = partial(driver.call, "apply", step.label, dict(step.before), dict(step.after))
+        take = partial(self._apply, step)
         log = driver.loop.servers.log
         logged = len(log)
         number = len(self.history.events)
@@ -240,6 +240,24 @@ class LaneRun:
         if not is_last and (driver.has("quiet") or self._time_out is not None):
             await driver.settle()
             self.history.add(answer)
+
+    async def _apply(self, step: OverlappingStep) -> Any:
+        """Call `apply`. A step of the system itself is offered again if it has come too early.
+
+        A worker that is still finishing its last step cannot take the next, and no client hears of
+        that. So the refusal counts only once the work in the background has ended.
+        """
+        driver = self.driver
+        take = partial(driver.call, "apply", step.label, dict(step.before), dict(step.after))
+        try:
+            return await take()
+        except StepRefused as refusal:
+            answers = (event for event in self.history.events if isinstance(event, Answer))
+            is_early = not (driver.applying or all(answer.is_final for answer in answers))
+            if refusal.partly or step.label.kind is Kind.REQUEST or not is_early:
+                raise
+        await driver.settle()
+        return await take()
 
     def _declines(self, label: Label, answer: Answer | None) -> bool:
         """True if a call is refused, or answers with a word that the spec lacks, such as "busy"."""
@@ -320,7 +338,7 @@ class LaneRun:
         told = {}
         for at, event in enumerate(self.history.events):
             if isinstance(event, Call):
-                told[at] = event.label, " is refused or blocked"
+                told[at] = event.label, " (refused or blocked)"
             elif isinstance(event, Answer):
                 label, _ = told[event.call]
                 has_result = self._judge.returns(label.action)

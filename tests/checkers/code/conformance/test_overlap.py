@@ -365,7 +365,7 @@ def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
     [
         ("BothAreToldYes", "book(client1) → True and book(client2) → True overlap, and no order"),
         ("WrongAnswer", "it returns True"),
-        ("KeepsTheLock", "book(client2) is refused or blocked"),
+        ("KeepsTheLock", "book(client2) (refused or blocked)"),
         ("TaskDies", "TaskDies.audit#1 raised KeyError: 'row' (seats.py:"),
         ("LateWrite", "owner changed after "),
         *when_deep(

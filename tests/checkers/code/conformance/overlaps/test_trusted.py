@@ -113,3 +113,55 @@ def test_an_exception_of_the_adapter_is_no_race(quorate, method):
     ran = conformed(quorate, f"# {method}", "assert self.most < 2", "overlaps")
     assert ran.status == 2, ran.out
     assert "the adapter raised AssertionError" in ran.out + ran.err
+
+
+WORKER = """
+import asyncio
+from quorate.language import Spec, action, require
+from quorate.harness import Control, StepRefused
+
+class Outbox(Spec):
+    sent: int = 0
+
+    @action
+    def send(self) -> None:
+        require(self.sent < 2)
+        self.sent += eval("1")
+
+class Session:
+    sent = 0
+
+    async def pump(self):
+        while self.sent < 2:
+            self.call = asyncio.get_running_loop().create_future()
+            await self.call
+            await asyncio.to_thread(int)
+            self.sent += 1
+
+    async def begin(self, initial):
+        self.task = asyncio.create_task(self.pump())
+
+    def apply(self, label, before, after):
+        if self.call.done():
+            # refusal
+            raise StepRefused("nothing is being sent")
+        self.call.set_result(None)
+
+    def project(self):
+        return {"sent": self.sent}
+
+    def close(self):
+        self.task.cancel()
+
+class Adapter:
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+
+
+@pytest.mark.parametrize(("refusal", "status"), [("", 0), ("self.task.cancel()", 1)])
+def test_a_worker_may_refuse_its_next_step_only_while_it_is_busy(quorate, refusal, status):
+    ran = conformed(quorate, PROJECT, WORKER.replace("# refusal", refusal), "overlaps")
+    assert ran.status == status, ran.out + ran.err
