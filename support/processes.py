@@ -1,7 +1,7 @@
 """Runs tasks in forked worker processes.
 
-Workers inherit the parent's memory, so the work may be a closure; results are pickled. Only the
-parent reacts to Ctrl-C. Workers are killed when it stops reading results, and when it dies
+Workers inherit the parent's memory, so the work may be a closure; results are pickled. By default
+only the parent reacts to Ctrl-C. Workers are killed when it stops reading results, and when it dies
 (`lifeline.py`). `concurrent.futures` does not fit: it cannot stop one task, and one dead worker
 breaks the whole pool.
 """
@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import math
+import mmap
 import multiprocessing
 import os
 import pickle
@@ -22,7 +23,7 @@ import traceback
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from multiprocessing.connection import Connection, wait
-from typing import IO, Any, Generic, TypeVar, cast
+from typing import IO, Any, ClassVar, Generic, TypeVar, cast
 from weakref import WeakSet
 
 from . import keeper, lifeline
@@ -35,6 +36,8 @@ Result = TypeVar("Result")
 
 _POLL = 0.1  # seconds
 _AHEAD = 256  # tasks that may overtake a slow one when results are ordered
+_GRACE = 1.5  # seconds in which an interrupted task has to answer, or to `announce_finding`
+_GRACE_WITH_FINDING = 30.0  # seconds
 
 
 class ProcessDied(Exception):
@@ -60,6 +63,14 @@ class FinishedTask(Generic[Task, Result]):
         if self.error is not None:
             raise self.error
         return cast(Result, self.value)
+
+
+class PoolInterrupted(KeyboardInterrupt):
+    """An interrupt, with the `values` that the interruptible tasks have returned after it."""
+
+    def __init__(self, values: Sequence[Any]) -> None:
+        super().__init__()
+        self.values = values
 
 
 def _nothing() -> None:
@@ -91,6 +102,8 @@ class ProcessPool:
     """False if workers see only a copy of the user's files, and we do not see what they write."""
     memory: int | None = None
     """The bytes that a task may use, if the pool decides that."""
+    is_interruptible: Callable[[Any], bool] = lambda _: False
+    """True for a task that gets the KeyboardInterrupt too, and may answer: see PoolInterrupted."""
 
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
@@ -144,6 +157,8 @@ class ProcessPool:
             self.on_wait()
             wait([worker.pipe for worker in busy], _POLL)
         except KeyboardInterrupt:
+            if heeding := [worker for worker in busy if worker.handler is not None]:
+                raise PoolInterrupted(_last_values(heeding)) from None
             if self.on_interrupt is None:
                 raise
             self.on_interrupt()
@@ -155,6 +170,61 @@ class ProcessPool:
                     worker.kill()
                     workers.remove(worker)
                 yield FinishedTask(worker.number, worker.task, value, error)
+
+
+def _last_values(workers: list[_WorkerProcess]) -> list[Any]:
+    """Interrupt the workers, and collect what they return in time, up to a second interrupt."""
+    values = []
+    clock = Deadline()
+    while workers:
+        try:
+            for worker in list(workers):
+                worker.interrupt()
+                if (answer := worker.poll()) is not None or clock.elapsed > worker.grace:
+                    workers.remove(worker)
+                if answer is not None and answer[1] is None:
+                    values.append(answer[0])
+            wait([worker.pipe for worker in workers], _POLL)
+        except KeyboardInterrupt:
+            if clock.elapsed > _POLL:  # `timeout` signals first its child, and then the group.
+                break
+    return values
+
+
+class _InterruptOnce:
+    """A worker's signal handler. An interrupt may come from both the terminal and the parent."""
+
+    current: ClassVar[_InterruptOnce | None] = None
+
+    def __init__(self) -> None:
+        self.has_finding = mmap.mmap(-1, 1)  # shared with the parent
+        self.has_raised = False
+        self._worker = 0
+
+    def install(self, *, with_ctrl_c: bool) -> None:
+        _InterruptOnce.current = self
+        self._worker = os.getpid()
+        signal.signal(signal.SIGTERM, self)
+        if with_ctrl_c:
+            signal.signal(signal.SIGINT, self)
+
+    def __call__(self, number: int, frame: object) -> None:
+        if os.getpid() != self._worker:
+            _LeaveTermination(self._worker)(number, frame)
+        elif not self.has_raised:
+            self.has_raised = True
+            raise KeyboardInterrupt
+
+
+def announce_finding() -> None:
+    """In an interruptible task, tell the pool that its answer is worth waiting for."""
+    if _InterruptOnce.current is not None:
+        _InterruptOnce.current.has_finding[0] = True
+
+
+def was_task_interrupted() -> bool:
+    """True in an interruptible task that has had its KeyboardInterrupt."""
+    return _InterruptOnce.current is not None and _InterruptOnce.current.has_raised
 
 
 class ForkedWorker:
@@ -243,6 +313,8 @@ class _WorkerProcess:
         self.pipe, theirs = multiprocessing.Pipe()
         self._output = _scratch_file() if pool.capture else None
         self._watch = StallWatch()
+        self.handler = _InterruptOnce() if pool.is_interruptible(task) else None
+        self._is_interrupted = False
         keeper.family()
         with theirs:
             self._process = lifeline.start(self._serve, pool, theirs, work, task)
@@ -261,6 +333,16 @@ class _WorkerProcess:
                 return None, stall
             return (None, LimitReached()) if self.deadline.is_over else None
         return None, self._death()
+
+    def interrupt(self) -> None:
+        if not self._is_interrupted:
+            self._process.terminate()
+            self._is_interrupted = True
+
+    @property
+    def grace(self) -> float:
+        """The seconds that it gets after an interrupt."""
+        return _GRACE_WITH_FINDING if self.handler and self.handler.has_finding[0] else _GRACE
 
     def kill(self) -> None:
         self._process.kill()
@@ -286,17 +368,20 @@ class _WorkerProcess:
         self, pool: ProcessPool, pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any
     ) -> None:
         """Run tasks in the child until it is killed."""
+        heeds_ctrl_c = signal.getsignal(signal.SIGINT) is signal.default_int_handler
         leave_interrupts()
         self._watch.adopt()
         if pool.on_interrupt is not None:  # the task goes on, and so must programs it starts
             signal.signal(signal.SIGINT, signal.SIG_IGN)
         _handle_termination(survives=pool.on_interrupt is not None)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
+        if self.handler is not None:
+            self.handler.install(with_ctrl_c=heeds_ctrl_c)
         multiprocessing.current_process().daemon = False  # a daemon may not start processes
         if self._output is not None:
             os.dup2(self._output.fileno(), 1)
             os.dup2(self._output.fileno(), 2)
             sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
         while True:
             answer = _answer(work, task)
             with contextlib.suppress(AttributeError, OSError, ValueError):  # it may be closed

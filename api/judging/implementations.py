@@ -36,6 +36,7 @@ from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
+from quorate.support.processes import was_task_interrupted
 from quorate.support.results import Status, TestedCode
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.itf.document import ItfDocument
@@ -282,7 +283,7 @@ def _keep(key: str, judged: JobResult) -> None:
     campaign that was cut short, since the next one may get further, or one whose doubts name a
     saved trace, since the cache does not keep that file.
     """
-    if bug_phrase(judged.omissions):
+    if bug_phrase(judged.omissions) or was_task_interrupted():
         return
     control = None
     if isinstance(judged.evidence, ConformanceSummary):

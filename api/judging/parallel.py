@@ -15,11 +15,12 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
+from quorate.checkers.result import INTERRUPTED
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, Limit, LimitReached
 from quorate.support.plurals import counted
-from quorate.support.processes import FinishedTask, ProcessDied, ProcessPool
+from quorate.support.processes import FinishedTask, PoolInterrupted, ProcessDied, ProcessPool
 from quorate.support.stalls import WorkerStalled
 from quorate.support.system import machine_memory
 
@@ -71,7 +72,8 @@ def judge_all(
     """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
-    raised, and it stops all workers. Without a cluster, `on_wait` is called while they run.
+    raised, and it stops all workers. Without a cluster, `on_wait` is called while they run, and
+    the failures that interrupted campaigns have found are yielded first.
     """
     waiting = list(cases)
     pool = cluster or ProcessPool(workers, on_wait=on_wait)
@@ -88,9 +90,14 @@ def judge_all(
                     yield judged
     has_code = any(isinstance(case, ConformanceJob) for case in waiting)
     prepare = functools.partial(_prepare, code=has_code)
-    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), prepare):
-        for case, judged in zip_longest(group.task, group.value or ()):
-            yield judged or run.without_answer(case, group.error)
+    try:
+        for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), prepare):
+            for case, judged in zip_longest(group.task, group.value or ()):
+                yield judged or run.without_answer(case, group.error)
+    except PoolInterrupted as interrupt:
+        for answers, _ in interrupt.values:
+            yield from (replace(last, reason=INTERRUPTED) for last in answers if last.surprises)
+        raise
 
 
 def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
@@ -189,6 +196,9 @@ class _JobBatch:
     trace_dir: Path
     traces: Texts | None
 
+    def is_campaign(self) -> bool:
+        return all(isinstance(case, ConformanceJob) and case.trace is None for case in self.cases)
+
 
 def _opened(work: _Work, limits: CheckLimits, parcel: _JobBatch) -> tuple[_Answers, Texts]:
     """Do the work in a worker. A remote one returns the traces that it has saved."""
@@ -220,6 +230,7 @@ class _JobScheduler:
             capture=True,
             time_limit=lambda parcel: each * len(parcel.cases),
             deadline=Deadline(budget.total),
+            is_interruptible=_JobBatch.is_campaign,
         )
         self._limits = CheckLimits(
             max_states=budget.max_states,

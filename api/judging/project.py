@@ -214,7 +214,8 @@ def _judged(
                 found[key] = result
                 tell()
         except KeyboardInterrupt:
-            notify("interrupted: inconclusive")
+            has_failure = any(result.surprises for result in found.values())
+            notify("interrupted after a failure" if has_failure else "interrupted: inconclusive")
     for problem in dict.fromkeys(result.unsaved for result in found.values()):
         say_unsaved(problem, Path(configuration.trace_dir))
     return [found.get(_key_of(case)) or case.unanswered(INTERRUPTED) for case in cases]

@@ -1,0 +1,60 @@
+"""An interrupt of `ci` keeps the failure that a campaign has found, and nothing else of it."""
+
+import os
+import signal
+import time
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.code.conformance.turns import Turns
+from quorate.support import processes
+from quorate.support.processes import PoolInterrupted, ProcessPool, announce_finding
+
+from .test_played_steps import write
+
+
+def interrupt_parent():
+    time.sleep(0.25)  # It has to be waiting.
+    os.kill(os.getppid(), signal.SIGINT)
+    time.sleep(60)
+
+
+def test_a_failure_is_reported_with_its_trace(quorate, monkeypatch):
+    write({"redeem": "self.till.redeem(); self.disk['paid'] = 0"})
+    monkeypatch.setattr(Turns, "take_final", lambda _: interrupt_parent())
+    monkeypatch.setattr(processes, "_GRACE", 0)
+    ran = quorate("ci")
+    assert (ran.status, "interrupted after a failure" in ran.err) == (1, True), ran
+    assert list(Path("quorate-traces").glob("*.conform.*"))
+
+
+def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
+    def swallow(_):
+        with suppress(KeyboardInterrupt):
+            interrupt_parent()
+
+    write({}, strict="false")
+    monkeypatch.setattr(Turns, "take_final", swallow)
+    monkeypatch.setattr(processes, "_GRACE", 60)
+    assert [quorate("ci").status, quorate("ci").status] == [3, 3]
+
+
+@pytest.mark.parametrize("has_finding", [False, True])
+def test_the_wait_ends_without_a_finding_or_at_a_second_interrupt(monkeypatch, has_finding):
+    def work(_):
+        if has_finding:
+            announce_finding()
+        with suppress(KeyboardInterrupt):
+            interrupt_parent()
+        if has_finding:
+            time.sleep(0.25)
+            os.kill(os.getppid(), signal.SIGINT)
+        time.sleep(10)
+        return "late"
+
+    monkeypatch.setattr(processes, "_GRACE", 0)
+    with pytest.raises(PoolInterrupted) as raised:
+        list(ProcessPool(is_interruptible=lambda _: True).run(work, [0]))
+    assert not raised.value.values
