@@ -22,7 +22,7 @@ from quorate.traces.trace import Outcome, Trace
 from .assumptions import Assumptions
 from .designs import Alternative, alongside, twice_around
 from .evidence.record import REBOOTS, StepRecord
-from .evidence.summary import CodeRan, Refuser
+from .evidence.summary import CodeRan, Evidence, FileLines, Refuser
 from .evidence.verdict import RecordReader
 from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
@@ -41,15 +41,32 @@ def is_clearing(trace: Trace, result: ReplayResult) -> bool:
     return is_divergence and result.outcome is Outcome.REPRODUCED
 
 
-def with_audit_of(alone: ReplayResult, together: ReplayResult) -> ReplayResult:
+def with_audit_of(alone: ReplayResult, together: ReplayResult, record: StepRecord) -> ReplayResult:
     """Take back the pass of steps that ran `together` if it is unfounded when each runs `alone`.
 
-    Only then does the record show whose lines have run.
+    Only then does a record show whose lines have run. `record` is that of the steps together.
     """
+    evidence = RecordReader(record, {}).evidence
+    if alone.code_evidence is not None:
+        evidence = _with_lines_of(evidence, alone.code_evidence)
+    together = replace(together, code_evidence=evidence)
     if not alone.unfounded:
         return together
     result = replace(together, unfounded=alone.unfounded, ran_no_code=alone.ran_no_code)
     return omitting(result, [doubt for doubt in alone.omissions if doubt.since == RULES])
+
+
+def _with_lines_of(other: Evidence, evidence: Evidence) -> Evidence:
+    """Add the lines of another run, unless they cannot be counted."""
+    if not evidence.files:
+        return evidence
+    files = {lines.file: lines for lines in evidence.files}
+    for lines in other.files:
+        known = files.get(lines.file, lines)
+        executable = sorted({*known.executable, *lines.executable})
+        ran = sorted({*known.ran, *lines.ran})
+        files[lines.file] = FileLines(lines.file, tuple(executable), tuple(ran))
+    return replace(evidence, files=tuple(files.values()), unseen=evidence.unseen or other.unseen)
 
 
 @dataclass(frozen=True)

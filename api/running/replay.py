@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import chain
@@ -14,7 +14,7 @@ from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.clearing import ClearingAudit, is_clearing, with_audit_of
-from quorate.harness.evidence.record import recording
+from quorate.harness.evidence.record import StepRecord, recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
@@ -188,27 +188,34 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     if about.overlap is None and about.keys is None:
         return _audited(loaded, against, adapter, flaws)
     repeat = _with_keys if about.overlap is None else _overlapped
-    with running_user_code(), outside.recording() as contacts:
+    with (
+        _recording(loaded.model, against, adapter) as record,
+        running_user_code(),
+        outside.recording() as contacts,
+    ):
         result = repeat(loaded, adapter, flaws)
     result = omitting(result, contacts.doubts())
     if flaws or not is_clearing(loaded.trace, result):
         return result
-    return with_audit_of(_audited(loaded, against, adapter, flaws), result)
+    return with_audit_of(_audited(loaded, against, adapter, flaws), result, record)
+
+
+def _recording(model: Model, against: str, adapter: Adapter) -> AbstractContextManager[StepRecord]:
+    module = None
+    with suppress(UsageError):
+        module = model.adapter_module(against.removesuffix(CORRECT))
+    return recording(adapter, next(iter(model.classes), None), module)
 
 
 def _audited(
     loaded: LoadedTrace, against: str, adapter: Adapter, flaws: tuple[str, ...]
 ) -> ReplayResult:
     """Take the trace's steps one at a time, and check that a pass rests on the code."""
-    model = loaded.model
     with running_user_code():
         correct = correct_design(loaded, against)
     if flaws:  # Code whose flaws are switched on is not to be cleared.
         return _replayed(loaded, adapter, flaws, correct)
-    module = None
-    with suppress(UsageError):
-        module = model.adapter_module(against.removesuffix(CORRECT))
-    with recording(adapter, next(iter(model.classes), None), module) as record:
+    with _recording(loaded.model, against, adapter) as record:
         result = _replayed(loaded, adapter, flaws, correct)
     if not is_clearing(loaded.trace, result):
         return result
