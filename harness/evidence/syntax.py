@@ -16,6 +16,7 @@ READING = {
     *("int", "isinstance", "iter", "len", "list", "max", "min", "range", "set", "sorted", "str"),
     *("sum", "tuple", "zip", "copy", "deepcopy", "get", "items", "keys", "values", "count"),
     *("exists", "read_text", "read_bytes", "loads", "fetchone", "fetchall", "time", "monotonic"),
+    "plain",  # of the harness
 }
 """The functions and methods that are known to change nothing."""
 _CHANGING = {*STORING, "clear", "discard", "pop", "popleft", "remove"}

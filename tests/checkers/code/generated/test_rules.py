@@ -24,7 +24,7 @@ VARIED = [
     (5150, *when_deep(5155)),
     (5770,),  # A refused step is taken when it is retried.
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
-    *when_deep((5076, 5079, 5086), (5801,)),
+    *when_deep((5076, 5079, 5086), (5801,), (6256,)),
 ]
 
 case_of = cache(sampling.case_of)
