@@ -8,49 +8,70 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
+from pathlib import Path
 
-from .syntax import READING, STORING, Definition, called_name, nodes_in
+from .probes import ProbedFunction
+from .syntax import READING, STORING, Definition, Work, called_name, nodes_in
 
 RESULT = "the result of `apply`"
 _WHOLE = "*"  # the state, or a variable whose name is computed
+_CONVERTED = "~"  # before a variable that has gone through a pure function of the code
 _PASSING = {*READING, "plain", "next", "replace", "Map", "Set", "Seq", "Bag"}
 _ITERATING = "list", "sorted", "tuple", "set", "iter", "len"
 
 
 class EchoSearch:
-    """The flow of the spec's next state through the functions of one file.
+    """The flow of the spec's states through the functions of an adapter's files.
 
     `fixed_keys` are the variables that map a fixed set of keys, which an adapter may well list.
-    `methods` are the names of the code's functions.
     """
 
     def __init__(
-        self, tree: ast.Module, ran: set[int], fixed_keys: Collection[str], methods: set[str]
+        self,
+        trees: Mapping[str, ast.Module],
+        ran: Mapping[str, set[int]],
+        fixed_keys: Collection[str],
+        code: Collection[ProbedFunction],
     ) -> None:
-        self._storing = STORING - methods
-        self._ran = ran
+        names = {function.code.co_name for function in code}
+        self._storing = STORING - names
+        self._pure = names - {x.code.co_name for x in code if x.is_method or x.work is Work.WRITER}
+        self._owners = {"self", *(Path(file).stem for file in trees)}
+        nodes = {node: ran[file] for file, tree in trees.items() for node in ast.walk(tree)}
+        self._ran = {x for x in nodes if isinstance(x, ast.stmt) and x.lineno in nodes[x]}
         self._fixed_keys = fixed_keys
-        definitions = (node for node in ast.walk(tree) if isinstance(node, Definition))
-        self._functions = [node for node in definitions if any(map(self._has_run, node.body))]
-        classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
+        definitions = (node for node in nodes if isinstance(node, Definition))
+        self._functions = [node for node in definitions if self._ran.intersection(node.body)]
+        classes = [node for node in nodes if isinstance(node, ast.ClassDef)]
         self._of_others = {
             member for one in classes if not _may_be_session(one) for member in one.body
         }
         self._scope = ""
         self._holds: dict[str, set[str]] = defaultdict(set)
         """The spec's variables in each `.attribute`, `function.local` and `function()`."""
-
-    def _has_run(self, statement: ast.stmt) -> bool:
-        return statement.lineno in self._ran
+        self._handed: set[str] = set()  # to calls that are not followed
 
     def _named(self, name: str) -> list[Definition]:
         return [function for function in self._functions if function.name == name]
 
     def echoed(self, variables: Collection[str]) -> set[str]:
         """Those of the variables that `project` has from `after`, and perhaps RESULT."""
+        found = self._reported(variables, slice(2, 3))
+        is_returned = any(not name.startswith(_CONVERTED) for name in self._holds["apply()"])
+        return found | {RESULT} if is_returned else found
+
+    def suspected(self, variables: Collection[str]) -> set[str]:
+        """Those that it may have from `before` or `after`, also by way of any call."""
+        found = self._reported(variables, slice(1, 3))
+        return found | {name for name in variables if self._handed & {name, _WHOLE}}
+
+    def _reported(self, variables: Collection[str], states: slice) -> set[str]:
+        """The variables that `project` has from some parameters of `apply`."""
+        self._holds.clear()
         for function in set(self._named("apply")) - self._of_others:
-            for name in _parameters(function)[2:3]:
+            used = {node.id for node in ast.walk(function) if isinstance(node, ast.Name)}
+            for name in used.intersection(_parameters(function)[states]):
                 self._holds[f"apply.{name}"].add(_WHOLE)
         known = 0
         while known < (known := sum(map(len, self._holds.values()))):
@@ -58,8 +79,7 @@ class EchoSearch:
                 self._scope = function.name
                 self._follow(function, set())
         self._scope = "project"
-        found = {name for one in self._named("project") for name in self._shown(one, variables)}
-        return found | {RESULT} if self._holds["apply()"] else found
+        return {name for one in self._named("project") for name in self._shown(one, variables)}
 
     def _shown(self, project: Definition, variables: Collection[str]) -> Iterator[str]:
         entries: list[tuple[object, ast.expr]] = []
@@ -73,14 +93,16 @@ class EchoSearch:
                     entries.append((_text(key), value))
         for variable in variables:
             own = [self._sources(value) for name, value in entries if name == variable]
-            if any(own) or (not own and self._holds["project()"] & {variable, _WHOLE}):
+            same = {variable, _WHOLE, _CONVERTED + variable, _CONVERTED + _WHOLE}
+            sources = set[str]().union(*own) if own else self._holds["project()"] & same
+            if any(name in same or not name.startswith(_CONVERTED) for name in sources):
                 yield variable
 
     def _follow(self, parent: ast.AST, deciding: set[str]) -> None:
         """Follow the statements below a node. `deciding` are the variables that lead there."""
         for node in ast.iter_child_nodes(parent):
             if isinstance(node, Definition) or (
-                isinstance(node, ast.stmt) and not self._has_run(node)
+                isinstance(node, ast.stmt) and node not in self._ran
             ):
                 continue
             within = deciding
@@ -108,6 +130,8 @@ class EchoSearch:
             self._store(target, self._sources(value) | deciding)
 
     def _call(self, call: ast.Call) -> None:
+        if not self._callees(call) and called_name(call) not in (*_PASSING, "apply"):
+            self._handed.update(*map(self._sources, (*call.args, *call.keywords)))
         for function in self._callees(call):
             given = [*zip(_parameters(function), call.args, strict=False)]
             for name, value in (*given, *((word.arg, word.value) for word in call.keywords)):
@@ -122,8 +146,11 @@ class EchoSearch:
 
     def _callees(self, call: ast.Call) -> list[Definition]:
         match call.func:
-            case ast.Name(name) | ast.Attribute(ast.Name("self"), name):
+            case ast.Name(name) | ast.Attribute(ast.Call(ast.Name("super")), name):
                 return self._named(name)
+            case ast.Attribute(ast.Name(owner), name) if owner in self._owners:
+                named = self._named(name)
+                return [one for one in named if one not in self._of_others] or named
         return []
 
     def _place(self, node: ast.AST) -> str:
@@ -181,6 +208,8 @@ class EchoSearch:
             return set(self._holds[f"{name}()"])
         if name in _ITERATING and call.args:
             return self._items(call.args[0])
+        if name in self._pure - _PASSING and len(call.args) == 1 and not call.keywords:
+            return {_CONVERTED + x.removeprefix(_CONVERTED) for x in self._sources(call.args[0])}
         if name not in _PASSING:
             return set()
         parts: list[ast.AST] = [*call.args, *call.keywords]

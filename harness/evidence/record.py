@@ -70,6 +70,7 @@ class Fact(StrEnum):
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
     DROPPED = auto()  # with the exception's class, function, file and line
+    CAUGHT = auto()  # The same in a scheduled case, with only the class and the function.
 
 
 @dataclass(slots=True)
@@ -91,10 +92,11 @@ class SessionNotes:
 
     objects: HostedObjects
     has_crashed: bool = False
+    initial: Named = field(default_factory=dict)
 
     def forked(self) -> SessionNotes:
         """The notes for a copy of the session, which has other objects."""
-        return SessionNotes(HostedObjects(self.objects.table), self.has_crashed)
+        return SessionNotes(HostedObjects(self.objects.table), self.has_crashed, self.initial)
 
 
 class StepRecord(LineRecorder):
@@ -272,6 +274,8 @@ class StepRecord(LineRecorder):
     def note_allowed(self, before: Named, after: Named, result: object) -> None:
         """Hear that the step is one of the spec, and that `apply` has returned."""
         step = self._step
+        if self.session is not None and not self.session.initial:
+            self.session.initial = before
         if step is None or self.session is None or not (step.is_watched or step.caught):
             return
         label = step.label
@@ -279,7 +283,10 @@ class StepRecord(LineRecorder):
             self.table.note(Fact.ONLY_READ if step.work else Fact.ALONE, label.action)
         if label.kind is Kind.CRASH and not self.session.has_crashed:
             self.session.has_crashed = True
-            if not step.work and all(_at_most_counts(before.get(x), after[x]) for x in after):
+            first = self.session.initial
+            if not step.work and all(
+                _stays_up(first.get(x), before.get(x), after[x]) for x in after
+            ):
                 self.table.note(Fact.IN_PLACE, label.action)
         if step.is_sample:
             self._note_changes(label.action, before, after)
@@ -425,12 +432,15 @@ class StepRecord(LineRecorder):
 
     def _note_caught(self, handler: Handler, error: object) -> None:
         step = self._step
-        if step is None or self._observers or not isinstance(error, Exception):
+        if self._observers or not isinstance(error, Exception) or isinstance(error, StopIteration):
             return
-        if not step.is_alone or isinstance(error, StopIteration):
+        if not raised_by_code(error, self.adapter):
             return
-        if raised_by_code(error, self.adapter):
-            step.caught.append((handler, isinstance(error, BUGS), _origin(error)))
+        is_bug = isinstance(error, BUGS)
+        if step is not None and step.is_alone:
+            step.caught.append((handler, is_bug, _origin(error)))
+        elif self.session is None and (handler.is_empty or (handler.is_broad and is_bug)):
+            self.table.note(Fact.CAUGHT, *_origin(error)[:2])
 
     def close(self) -> None:
         """See `LineRecorder`."""
@@ -443,11 +453,12 @@ def _has_same_keys(old: object, new: object) -> bool:
     return isinstance(old, Mapping) and isinstance(new, Mapping) and len(old) == len(new)
 
 
-def _at_most_counts(old: object, new: object) -> bool:
-    """True if a crash leaves a variable as it was, or changes only numbers, such as its budget."""
-    if isinstance(old, Mapping) and isinstance(new, Mapping):
-        return len(old) == len(new) and all(_at_most_counts(old.get(x), new[x]) for x in new)
-    return old == new or type(old) is type(new) is int
+def _stays_up(first: object, old: object, new: object) -> bool:
+    """True if a crash at most resets a variable, or changes numbers, such as its budget."""
+    if isinstance(old, Mapping) and isinstance(new, Mapping) and len(old) == len(new):
+        initial = first if isinstance(first, Mapping) else old
+        return all(_stays_up(initial.get(x), old.get(x), new[x]) for x in new)
+    return new in (first, old) or type(old) is type(new) is int
 
 
 def _is_heartbeat(stack: list[Site]) -> bool:

@@ -6,6 +6,7 @@ import ast
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 
 from quorate.language.base.diagnostics import read_source
@@ -141,8 +142,9 @@ class RecordReader:
         return False
 
     def omissions(self) -> list[Omission]:
-        """The doubts that the record raises, and the declarations that have no effect."""
-        return [*self._played(), *self.false_states(), *self._dropped(), *self._misspelt()]
+        """The doubts that the record raises, what it leaves open, and idle declarations."""
+        doubts = [*self._played(), *self.false_states(), *self._dropped()]
+        return [*doubts, *self._undecided({doubt.subject for doubt in doubts}), *self._misspelt()]
 
     def false_states(self) -> list[Omission]:
         """The doubts that the states which the adapter has shown were those of the real code."""
@@ -169,20 +171,40 @@ class RecordReader:
             remedy = f"after `crash()`, replace it with a new `{name}(...)`"
             yield replace(doubt, steps=crashes, own_remedy=remedy, since=_RULES)
 
+    @cached_property
+    def _echo_search(self) -> EchoSearch:
+        fixed_keys = {
+            name
+            for name, _ in self._table.notes(Fact.CHANGED)
+            if not self._table.has(Fact.NEW_KEYS, name)
+        }
+        trees = {}
+        for file in filter(self._ran.get, self._table.sets(ADAPTER_LINES)):
+            with suppress(OSError, SyntaxError):  # It has been edited since.
+                trees[file] = ast.parse(read_source(file))
+        return EchoSearch(trees, self._ran, fixed_keys, self._record.functions)
+
+    def _variables_of_code(self) -> set[str]:
+        changes = self._table.notes(Fact.CHANGED)
+        return {name for name, action in changes if action not in self._record.declared}
+
+    def _undecided(self, doubted: set[str]) -> Iterator[Omission]:
+        """The habits that can hide a mistake, but that right adapters have too."""
+        if names := ", ".join(
+            sorted(self._echo_search.suspected(self._variables_of_code() - doubted))
+        ):
+            text = f"whether the code computes {names}: the adapter uses `before` or `after`"
+            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy="use only `label`")
+        caught = {f"{error} in {function}" for error, function in self._table.notes(Fact.CAUGHT)}
+        if names := ", ".join(sorted(caught - doubted)):
+            text = (
+                f"exceptions that the adapter has dropped in tests of overlaps or faults: {names}"
+            )
+            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy="let them leave `apply`")
+
     def _echoes(self) -> Iterator[Omission]:
         changes = self._table.notes(Fact.CHANGED)
-        variables = {name for name, action in changes if action not in self._record.declared}
-        fixed_keys = {name for name, _ in changes if not self._table.has(Fact.NEW_KEYS, name)}
-        methods = {function.code.co_name for function in self._record.functions}
-        echoed = set()
-        for file in self._table.sets(ADAPTER_LINES):
-            with suppress(OSError, SyntaxError):  # It has been edited since.
-                if "def apply" not in (source := read_source(file)):
-                    continue
-                tree = ast.parse(source)
-                search = EchoSearch(tree, self._ran[file], fixed_keys, methods)
-                echoed |= search.echoed(variables)
-        for name in sorted(echoed):
+        for name in sorted(self._echo_search.echoed(self._variables_of_code())):
             doubt = OmissionKind.HIDDEN_STATE.of(name, "the adapter takes its value from `after`")
             remedy = f'let `project` read it from the code, as in `"{name}": self.server.{name}`'
             if name == RESULT:

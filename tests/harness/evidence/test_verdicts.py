@@ -152,6 +152,10 @@ def doubted(result):
     return [one.subject for one in result.left_out if one.since == "0.4"]
 
 
+def left_open(result):
+    return " ".join(one.subject for one in result.left_out if one.kind.name == "OUT_OF_SCOPE")
+
+
 def redeem_of(result):
     return next(one for one in result.evidence.actions if one.action == "redeem")
 
@@ -353,6 +357,12 @@ def test_a_crash_needs_no_code_if_the_node_stays_down(tested, kind, effect, doub
     assert doubted(tested("self.disk.add(1)", spec, reboot="pass")) == doubts
 
 
+def test_a_crash_that_wipes_memory_needs_code(tested):
+    spec = SPEC.replace("pass", "require(self.warm); self.warm = False\n    warm: bool = False")
+    spec = spec.replace("+= 1", "+= 1; self.warm = True")
+    assert doubted(tested("self.disk.add(1)", spec, reboot="pass")) == ["reboot"]
+
+
 def test_a_misspelt_declaration_is_named(tested):
     result = tested(declared="plays = ('rebot',)")
     assert any("`rebot` in `plays`: did you mean 'reboot'?" in text for text in result.remarks)
@@ -390,6 +400,48 @@ def test_a_value_from_after_has_to_pass_through_the_code(tested, redeem, shown, 
 )
 def test_an_exception_of_the_code_is_not_dropped(tested, redeem, dropped, control):
     assert doubted(tested(redeem, control=control)) == [f"{x} in Till.redeem" for x in dropped]
+
+
+@pytest.mark.parametrize(
+    ("head", "value", "doubts", "is_named"),
+    [
+        ("from quorate.harness import Host", "shop_more.pick(after, 'paid')", ["paid"], False),
+        ("", "shop_more.number(after['paid'])", ["paid"], False),
+        ("", "shop_more.pick(after, 'paid')", [], True),
+        ("", "before['paid'] + 1", [], True),
+        ("", "shop_more.number(self.disk.paid)", [], False),
+    ],
+)
+def test_an_indirect_echo_is_doubted_or_named(tested, tmp_path, head, value, doubts, is_named):
+    helpers = "def pick(state, name): return state[name]\ndef number(x): return int(x)"
+    (tmp_path / "shop_more.py").write_text(f"{head}\n{helpers}")
+    top = RIGHT["top"] + "\nimport shop_more"
+    result = tested(f"{CALL}; self.paid = {value}", shown="self.paid", top=top)
+    assert (doubted(result), "computes paid" in left_open(result)) == (doubts, is_named)
+
+
+@pytest.mark.parametrize("stage", ["crashes", "overlaps"])
+def test_an_exception_that_is_dropped_in_a_scheduled_case_is_named(tested, stage):
+    result = tested(
+        "await asyncio.sleep(0.1)\nwith contextlib.suppress(Late): self.till.redeem(Late)",
+        control="SCHEDULED",
+        declared="concurrent = True",
+        options={"stages": [stage], "schedules": 4},
+    )
+    assert "Late in Till.redeem" in left_open(result)
+
+
+@pytest.mark.parametrize("refuses", [False, True])
+def test_a_guard_that_the_adapter_keeps_after_a_crash_is_named(tested, refuses, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=500")
+    claim = "    @invariant\n    def few(self) -> bool: return self.paid <= 2"
+    result = tested(
+        f"if self.paid and self.till.is_used(): raise StepRefused()\n{CALL}",
+        SPEC.replace("crash,", "crash, invariant,") + claim,
+        options={"stages": ["guards"]},
+        reboot=f"{RIGHT['reboot']}; self.paid = {refuses}",
+    )
+    assert any("the adapter refuses by itself" in str(one) for one in result.left_out) == refuses
 
 
 def test_an_exception_is_seen_after_steps_have_become_routine(tested):

@@ -415,8 +415,9 @@ class CrashInStep(FaultTrial):
     async def _agrees_on(self, label: Label) -> Judgement | None:
         """Take one more step. Return the judgement, if the code has taken it as the spec does."""
         self._order = *self._order, label
+        step = self._lane(*self._order)[-1]
         try:
-            await self.driver.step(*self._lane(*self._order)[-1])
+            await self.driver.step(*step)
         except StepBlocked as blocked:
             self._diverge(f"and it is blocked: {blocked}")
         except Exception as error:  # The adapter may not expect the step after half of one.
@@ -424,6 +425,8 @@ class CrashInStep(FaultTrial):
                 raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
+            lagging = self.probe.caller.before | self.probe.caller.after
+            await self.driver.look(step, is_alone=False, lagging=lagging, is_refused=True)
         else:
             self._history.add(Answer(self._history.add(Call(label))))
             return await self._observe("and the state is not the spec's")

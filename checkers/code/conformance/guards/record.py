@@ -58,6 +58,7 @@ class GuardRecord:
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
         self._unasked: set[Edge] = set()  # steps that the adapter could have left to the code
+        self._unweighed: set[Guard] = set()  # The adapter has kept them, perhaps with good reason.
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
         self._named: set[str] = set()  # the broken claims that an undecided guard names
@@ -91,8 +92,8 @@ class GuardRecord:
         elif step.reaction is Reaction.REFUSED:
             if evidence.decided_by is Refuser.ADAPTER:
                 self._played |= dict.fromkeys(edge.dropped, evidence.is_declared)
-                if not evidence.is_declared and self._can_reach_code(run):
-                    self._unasked.add(edge)
+                if not evidence.is_declared:
+                    self._note_unasked(run)
             elif edge.seen is None:
                 self._refusals[edge.dropped] += 1
         elif edge.reaction is Reaction.REFUSED:
@@ -104,13 +105,20 @@ class GuardRecord:
         edge.way = run[:-1]
         edge.is_closed |= bool(step.violation)
 
-    def _can_reach_code(self, run: Sequence[Edge]) -> bool:
-        """False if the last step may lack its message, or its node may be down or cut off."""
+    def _note_unasked(self, run: Sequence[Edge]) -> None:
+        """Note a refusal by the adapter, unless the step may lack its message."""
+        last = run[-1]
+        awaited = self.graph.rule.network.receipt(last.label.action).variables
+        if any(guard.reads & awaited for guard in last.dropped):
+            return
         kinds = Counter(edge.label.kind for edge in run)
-        if kinds[Kind.CRASH] > kinds[Kind.RESTART] or kinds[Kind.PARTITION] > kinds[Kind.HEAL]:
-            return False
-        awaited = self.graph.rule.network.receipt(run[-1].label.action).variables
-        return not any(guard.reads & awaited for guard in run[-1].dropped)
+        is_up = (
+            kinds[Kind.CRASH] <= kinds[Kind.RESTART] and kinds[Kind.PARTITION] <= kinds[Kind.HEAL]
+        )
+        if is_up:
+            self._unasked.add(last)
+        if len(last.dropped) == 1 and not (is_up and last.source in self.graph.came):
+            self._unweighed |= last.dropped
 
     def _harmful_unasked(self, guard: Guard) -> int:
         """The number of steps without just this guard that the code was spared, if they matter."""
@@ -196,7 +204,7 @@ class GuardRecord:
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
             findings=tuple(finding_of(graph, run) for run in self.violations.values()),
-            omissions=(*self._other_doubts(), *self._limits()),
+            omissions=(*self._other_doubts(), *self._limits(), *self._partly_assumed(guards)),
             steps=self.steps,
             is_late=self.is_late,
         )
@@ -266,6 +274,15 @@ class GuardRecord:
             since=since,
             played=self._harmful_unasked(guard) if guard in self._played else 0,
         )
+
+    def _partly_assumed(self, guards: list[TestedGuard]) -> Iterator[Omission]:
+        """The guards that seem tested, although the adapter has kept them in some states."""
+        names = {f"{guard.action}: {guard.text}" for guard in self._unweighed}
+        for guard in guards:
+            if guard.name in names and not any(guard.omissions()):
+                where = "after a fault or a forbidden step, where the adapter refuses by itself"
+                limit = OmissionKind.OTHER_GUARDS.of(f"the guard `{guard.name}` {where}")
+                yield replace(limit, own_remedy="let the code refuse the step")
 
     def _limits(self) -> Iterator[Omission]:
         rule = self.graph.rule

@@ -46,7 +46,12 @@ class CaseDriver(SessionDriver):
                 self._agreed[way % _WAYS] = way
 
     async def look(
-        self, step: OverlappingStep, *, is_alone: bool = True, lagging: Collection[str] = ()
+        self,
+        step: OverlappingStep,
+        *,
+        is_alone: bool = True,
+        lagging: Collection[str] = (),
+        is_refused: bool = False,
     ) -> None:
         """Have the claims judged after a step. Those about steps count only if it `is_alone`."""
         began = self.loop.scheduler.now
@@ -56,7 +61,9 @@ class CaseDriver(SessionDriver):
         except Exception:  # noqa: BLE001 - the adapter need not expect a look here
             shown = {}
         self.has_taken_time |= self.loop.scheduler.now > began
-        self.judge(step, {name: value for name, value in shown.items() if name not in lagging})
+        shown = {name: value for name, value in shown.items() if name not in lagging}
+        if not is_refused or differs(step.before, shown):
+            self.judge(step, shown)
 
     def judge(self, step: OverlappingStep, shown: Named) -> None:
         """Note the claims that are false in the state which is shown after a step."""

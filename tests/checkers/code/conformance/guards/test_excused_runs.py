@@ -6,7 +6,7 @@ import threading
 import pytest
 
 from quorate.checkers.code.conformance import conform
-from quorate.harness import Control, StepRefused, outside
+from quorate.harness import Control, Host, StepRefused, outside
 from quorate.language import (
     Spec,
     choose,
@@ -92,6 +92,27 @@ def test_a_step_that_raises_beyond_a_fixed_size_is_judged(is_harmful):
     result = conform(instantiate(Quorum, {"replicas": 2}), adapter, stages=["larger"])
     assert result.agreement.value == "conforms"
     assert broken(result) == ([("everywhere", "0.4")] if is_harmful else [])
+
+
+@pytest.mark.parametrize("is_harmful", [False, True])
+def test_a_refused_retry_after_a_crash_is_judged(is_harmful):
+    async def apply(self, label, before, after):
+        if label.action == "reboot":
+            Host("gauge").crash()
+            return self.reboot()
+        with Host("gauge"):
+            if self.is_busy:
+                self.cached += 9 * is_harmful
+                raise StepRefused("busy")
+            self.is_busy = True
+            await asyncio.sleep(0.1)
+            self.is_busy = False
+            return self.add()
+
+    session = variant(Gauge, apply=apply, is_ahead_at=None, is_busy=False, hidden=("is_busy",))
+    adapter = attached(session, Control.SCHEDULED)
+    result = conform(instantiate(Meter, {}), adapter, stages=["crashes"])
+    assert broken(result) == ([("not_ahead", "0.4")] if is_harmful else [])
 
 
 class GrowingJournal(Journal):
