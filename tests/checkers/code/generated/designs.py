@@ -220,8 +220,9 @@ def _changed(step: Step, mutation: Mutation) -> Step:
         kept = (mutation.new if part == mutation.old else part for part in parts)
         return tuple(filter(None, kept))
 
-    if mutation.pause is not None:
-        return replace(step, pause=mutation.pause)
+    if mutation.pause is not None:  # An `old` effect moves to the front.
+        effects = sorted(step.effects, key=lambda effect: effect != mutation.old)
+        return replace(step, effects=tuple(effects), pause=mutation.pause)
     if mutation.old is None:
         return replace(step, effects=(*step.effects, mutation.new))
     if isinstance(mutation.old, Answer):

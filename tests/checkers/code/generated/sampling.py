@@ -52,6 +52,7 @@ from .servers import Background, Style
 CASES_PER_SUBJECT = 25
 """Neighbouring seeds share a spec, which is then compiled once."""
 _ATTACHMENT_WEIGHTS = (4, 1, 2, 2, 2)  # Scheduled code costs ten times as much as the rest.
+_FIRST_EARLY_SEND = 8000
 _SHADOWS = Mistake.FLAW_ON_DISK, Mistake.FLAW_IN_RESULT
 
 _subject_of = lru_cache(maxsize=4)(subject_of)
@@ -172,6 +173,13 @@ def _with_background(random: Random, case: Case) -> Case:
     places = list(Background)
     if design.network is LOSSY:  # A loss takes no lock, so it could overtake a late send.
         places.remove(Background.LATE_TASK)
+    sends = [m for m in dropped_effects(design) if m.old.variable == NETWORK]
+    sends = [m for m in sends if design.step(m.step).effects[1:]]
+    if case.seed >= _FIRST_EARLY_SEND and sends and design.has_crash:
+        # A task sends while the pool job still writes.
+        early = replace(random.choice(sends), mistake=Mistake.SPLIT_BY_CRASH, pause=1)
+        style = replace(case.style, background=Background.POOL_AND_TASK)
+        return replace(case, mutations=(early,), attachment=SCHEDULED, style=style)
     torn = [(split,) for split in _splits(design) if split.pause] or [case.mutations]
     return replace(
         case,

@@ -95,3 +95,12 @@ def test_a_crash_that_may_lose_from_an_unmarked_network_names_it(tmp_path):
         found = api.conform("design46", stages=["crashes"], workers=1).evidence.result
     guesses = (x for x in found.left_out if x.kind.name == "GUESSED_NETWORK")
     assert [guess.subject for guess in guesses] == ["network"]
+
+
+def test_a_task_that_sends_while_its_pool_job_writes_fails(tmp_path, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=100")
+    case = case_of(8049)
+    with project_in(tmp_path / "project", case.subject) as project:
+        project.attach(case)
+        found = api.conform(project.name, stages=["crashes"], workers=1).evidence.result
+    assert "a job of a thread pool is unfinished" in found.divergences[0].reason
