@@ -13,6 +13,7 @@ from quorate.harness.lockstep.results import result_differences
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
@@ -162,11 +163,11 @@ class Judge:
                     return half_of(self._spec, struck.label, ending.state, last.state, written)
         return None
 
-    def are_harmful(self, halves: Sequence[History]) -> bool:
+    def are_harmful(self, halves: Sequence[History], deadline: Deadline = NO_DEADLINE) -> bool:
         """True if the spec can violate a property after one of these halves of a step."""
         states = [self._half(history) for history in halves]
         found = [state for state in states if state is not None]
-        return None in states or finds_harm(self._spec, found, self._harmless)
+        return None in states or finds_harm(self._spec, found, self._harmless, deadline)
 
     def _of_free_run(self, starts: Iterable[State], run: FreeRun) -> Judgement:
         if run.actions not in self._followers:

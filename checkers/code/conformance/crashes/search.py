@@ -19,7 +19,7 @@ from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Event, History
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node
-from quorate.support.limits import Deadline
+from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.display.glossary import steps_of_roles
@@ -50,6 +50,7 @@ from ..sampling.states import SampledStates, sampled
 from .declared import HostProber
 from .trials import CrashInStep, FaultTrial
 
+_WEIGHING = 10.0  # seconds, at least, to search the spec for the harm of half a step
 _IN_GROUP = 4  # crashes in a group of moments, roughly
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 
@@ -138,10 +139,14 @@ class CrashTester(CaseRunner):
         runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
         decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
         harmful = {case.actions for case, _ in decisive}
-        harmless = self._harmless([x for x in runs if x[0].steps[0].action not in harmful])
+        weighing = Deadline(max(seconds, _WEIGHING))
+        undecided = [pair for pair in runs if pair[0].steps[0].action not in harmful]
+        harmless = self._harmless(undecided, weighing)
         of_roles = steps_of_roles(self.instance.spec) if self.instance.spec else set()
         omissions = [*_doubts(results, runs), *_unstruck(results, runs, of_roles)]
         omissions += OmissionKind.HALF_STEP.each(harmless)
+        if harmless and weighing.is_over:
+            omissions.append(OmissionKind.STOPPED.of("what follows half a step, for lack of time"))
         if untried:
             late = f"faults within {untried:,} more steps, for lack of time"
             omissions.append(OmissionKind.STOPPED.of(late))
@@ -224,13 +229,15 @@ class CrashTester(CaseRunner):
         has_deliveries = any(action.kind is Kind.DELIVER for action in self.instance.ir.actions)
         return not has_deliveries and Assumptions.of(self.adapter).message_variables is None
 
-    def _harmless(self, runs: Runs) -> list[str]:
+    def _harmless(self, runs: Runs, deadline: Deadline = NO_DEADLINE) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""
         halves: dict[str, list[History]] = {}
         for case, run in runs:
             if run.half is not None:
                 halves.setdefault(case.steps[0].action, []).append(run.half)
-        return [name for name, some in halves.items() if not self._judge.are_harmful(some)]
+        return [
+            name for name, some in halves.items() if not self._judge.are_harmful(some, deadline)
+        ]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the saved fault, and then the step's others. A harmless half step is no failure."""

@@ -302,6 +302,24 @@ def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, w
         assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
 
 
+def test_the_search_from_half_a_step_keeps_to_the_time_and_says_so(
+    quorate, monkeypatch, manual_clock
+):
+    searched = []
+
+    def slowly(_, state):
+        searched.append(state)
+        manual_clock.advance(1000)
+        return [(*state, "further")] if len(searched) < 50 else []
+
+    monkeypatch.setattr("quorate.checkers.code.judge.half_steps._safe_successors", slowly)
+    Path("slot.py").write_text(SLOT)
+    options = "--against", "slot.py:DataFirst", "--stages", "crashes", "--time-limit", 100
+    ran = quorate("conform", "slot.py", *options, "--workers", 1)
+    assert "cut short by the time limit: crashes inside steps" in ran.out
+    assert 0 < len(searched) < 5
+
+
 REBOOTS = """
 class Rebooting(Spec):
     data: int = 0
