@@ -95,6 +95,7 @@ class EchoSearch:
             own = [self._sources(value) for name, value in entries if name == variable]
             same = {variable, _WHOLE, _CONVERTED + variable, _CONVERTED + _WHOLE}
             sources = set[str]().union(*own) if own else self._holds["project()"] & same
+            sources |= self._holds["project()"] & {variable}  # as when `update` replaces its entry
             if any(name in same or not name.startswith(_CONVERTED) for name in sources):
                 yield variable
 
