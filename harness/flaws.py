@@ -406,6 +406,14 @@ class _DesignPair:
 
     # The code has left the trace
 
+    def _is_only_late(self, steps: Trace, result: ReplayResult, found: Comparison) -> bool:
+        """True if the state was read before a timer let the code take the correct step."""
+        if self.tester.adapter.control is not Control.SCHEDULED or result.stopped_in is None:
+            return False
+        fitting = _fitting(found.alternatives, result.stopped_in, result.seen)
+        later = (own for own in fitting if state_differences(own.state, result.stopped_in))
+        return any(self._does(steps, found.step, own) for own in later)
+
     def _left(self, steps: Trace, result: ReplayResult, found: Comparison) -> ReplayResult:
         step = found.step
         shown = result.stopped_in
@@ -416,7 +424,8 @@ class _DesignPair:
             return _left_earlier(result)
         # The code of a process that misses a state runs on, so it may be several steps further.
         has_run_on = step > 0 and not refuses and steps.move(step) is not None
-        if shown is not None and result.outcome is not Outcome.STEP_REFUSED and not has_run_on:
+        is_at_step = result.outcome is not Outcome.STEP_REFUSED and not has_run_on
+        if shown is not None and is_at_step and not self._is_only_late(steps, result, found):
             if all(_sides_with(shown, flawed, state) for state in states):
                 return _with(result, FlawEvidence.FLAWED, _as_flawed(steps, step))
             looks_alike = all(_look_alike(shown, flawed, state) for state in states)
