@@ -158,11 +158,14 @@ class CodeWalkDriver:
         return replace(failure, stopped=_COLLIDED, late=False)
 
     def _agrees(self, walk: PlannedWalk, seed: int) -> bool:
-        """Take a walk without adding to the coverage."""
+        """Take a walk without adding to the coverage or the counts."""
         steps = map(self._step, walk.moves)
         start = self.spec.at(walk.start)
         runner = self.runner
-        return runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
+        counts = runner.sessions, runner.steps, runner.tears
+        agrees = runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
+        runner.sessions, runner.steps, runner.tears = counts
+        return agrees
 
     def _drive(self, walk: PlannedWalk) -> None:
         self._under_way = walk, 0, None
