@@ -169,6 +169,13 @@ def test_ci_has_the_doubt_and_stays_green_under_older_rules(quorate):
     assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (0, True), ran
 
 
+def test_code_that_never_ran_is_not_told_to_take_a_smaller_instance(quorate):
+    write(PLAYED)
+    said = " ".join(quorate("ci").out.split())
+    assert "no step ran any of the code" in said
+    assert "a smaller" not in said
+
+
 RACY = """
     async def slowly(self):
         if self.used:
