@@ -264,6 +264,7 @@ class OmissionKind(BaseKind):
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}"
     PENDING_WORK = _DOUBT, "work that was still pending at the end of a step: {}"
     STORED_EXCEPTION = _DOUBT, "exceptions that nobody had retrieved by the end of a run: {}"
+    GUESSED_ROLE = _DOUBT, "{}"
     EARLY_ANSWER = (
         _DOUBT,
         "no crash or request was tried right after {}, whose work goes on after its answer",

@@ -177,6 +177,7 @@ REMEDIES = {
     "STORED_EXCEPTION": (
         "catch it in the task or job, or ask for the result, at the latest in an adapter's `close`"
     ),
+    "GUESSED_ROLE": "declare the role",
     "EARLY_ANSWER": "add crashes and overlaps to --stages",
     # Of runs in larger instances
     "NO_LARGER_INSTANCE": "make a size a parameter of the spec",
