@@ -104,7 +104,8 @@ def uncompiled(instance: Instance, variant: type[Spec] | None = None) -> Instanc
     """An instance with the same arguments under CPython, of its class or of a variant of it."""
     given = instance.arguments
     assert given is not None, "IR from text has no class"
-    return under_cpython(variant or given.spec, given.parameters, instance.flaws, given.properties)
+    made = under_cpython(variant or given.spec, given.parameters, instance.flaws, given.properties)
+    return made.declaring(instance.roles)
 
 
 def machine_of(

@@ -43,6 +43,7 @@ from .ir.walk import find
 from .mistakes import require_no_mistakes, with_causes
 from .outline import SLOWER, SpecOutline, semantics_of
 from .reference import ReferenceSemantics
+from .roles.table import SpecRoles
 from .schema.shape import SpecSchema, flaws_of, shape_of
 from .semantics import ObservableSemantics, Semantics
 from .spec import Spec, inferred_hint, sizes
@@ -101,11 +102,16 @@ class Instance:
     _reference: ReferenceSemantics | None = field(default=None, compare=False, repr=False)
     _origin: _TranslationSource | None = field(default=None, compare=False, repr=False)
     arguments: SpecArguments | None = field(default=None, compare=False, repr=False)
+    roles: SpecRoles = field(default_factory=SpecRoles, compare=False, repr=False)
 
     @classmethod
     def from_ir(cls, ir: SpecIR) -> Instance:
         """An instance of IR that came from text; its semantics is the evaluator's."""
         return cls(None, ir.name, {}, (), ir, Universe.of(ir))
+
+    def declaring(self, roles: SpecRoles) -> Instance:
+        """A class's instance with the roles that its manifest, or another instance, declares."""
+        return replace(self, roles=replace(self.roles, declared=roles.declared))
 
     def reference(self) -> Semantics:
         """The semantics of the IR, held against CPython on the author's class: see `difference`."""
@@ -228,7 +234,10 @@ class Instance:
         sizes = [cells(one.type) for one in grown.ir.variables if is_growable(one.type)]
         if not origin.followed and max(sizes, default=0) > MOST_CELLS:
             raise CapacityLimitReached(short)
-        vars(self).update(vars(grown))
+        self._become(grown)
+
+    def _become(self, other: Instance) -> None:
+        vars(self).update(vars(other), roles=self.roles)
 
     def _surveyed(self, origin: _TranslationSource, short: OutOfCapacity) -> Instance | None:
         """A translation with many new strings at once, if the spec joins strings and needs one."""
@@ -259,7 +268,7 @@ class Instance:
     def grow_like(self, other: Instance) -> None:
         """Take the provisional capacity of another instance of the spec, to work on its states."""
         if self._origin and other._origin and other._origin.shape.resolver.capacities.sizes:
-            vars(self).update(vars(self._origin.again(other._origin.shape.resolver.capacities)))
+            self._become(self._origin.again(other._origin.shape.resolver.capacities))
 
     @property
     def capacities(self) -> Mapping[Key, int]:
@@ -269,7 +278,7 @@ class Instance:
     def take_capacities(self, sizes: Mapping[Key, int]) -> None:
         """Translate again with the `capacities` that an instance of the spec had before."""
         if self._origin is not None and sizes != self.capacities:
-            vars(self).update(vars(self._origin.again(CapacityTable(sizes))))
+            self._become(self._origin.again(CapacityTable(sizes)))
 
     # Their earlier names.
     rooms = capacities
@@ -293,7 +302,7 @@ class Instance:
         if self._origin is None or self._origin.request.watched is kind:
             return self
         request = replace(self._origin.request, watched=kind)
-        return request.translated(CapacityTable(self.capacities))
+        return request.translated(CapacityTable(self.capacities)).declaring(self.roles)
 
     def with_steps_from(self, sources: SourceCache) -> Instance:
         """An instance whose start and actions are translated from other syntax. Raises SpecErrors.

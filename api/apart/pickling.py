@@ -26,6 +26,7 @@ from quorate.language.declare.flaws import GENERATED, with_flaws
 from quorate.language.declare.processes import CURSOR, UNWINDING
 from quorate.language.instance import Instance, SpecArguments, instantiate
 from quorate.language.outline import SpecOutline
+from quorate.language.roles.table import SpecRoles
 from quorate.language.spec import Spec
 
 from ..catalog.imports import current_start
@@ -217,10 +218,11 @@ def _instance_recipe(instance: Any) -> _Recipe | None:
     if instance.arguments is None:
         source = getattr(instance, "source", None)  # of a TLA+ module
         return source and (source.instance, (dict(instance.parameters),))
+    given = instance.arguments, instance.flaws, instance.roles
     if isinstance(instance.ir, SpecOutline):
-        return _interpreted, (instance.arguments, instance.flaws, list(instance.ir.errors))
+        return _interpreted, (*given, list(instance.ir.errors))
     sizes = dict(instance.capacities)
-    return _translated, (instance.arguments, instance.flaws, instance.is_followed, sizes)
+    return _translated, (*given, instance.is_followed, sizes)
 
 
 # -- the parent's side of the recipes -------------------------------------------------------------
@@ -260,14 +262,21 @@ def _unwinding(spec: type[Spec], cursors: bool) -> type[Spec]:
     return unwinding(spec, cursors=cursors)
 
 
-def _interpreted(given: SpecArguments, flaws: tuple[str, ...], errors: list[Any]) -> Instance:
+def _interpreted(
+    given: SpecArguments, flaws: tuple[str, ...], roles: SpecRoles, errors: list[Any]
+) -> Instance:
     refused = SpecErrors(errors) if errors else None
-    return under_cpython(given.spec, given.parameters, flaws, given.properties, refused=refused)
+    instance = under_cpython(given.spec, given.parameters, flaws, given.properties, refused=refused)
+    return instance.declaring(roles)
 
 
 def _translated(
-    given: SpecArguments, flaws: tuple[str, ...], followed: bool, capacities: dict[Any, int]
+    given: SpecArguments,
+    flaws: tuple[str, ...],
+    roles: SpecRoles,
+    followed: bool,
+    capacities: dict[Any, int],
 ) -> Instance:
     instance = instantiate(given.spec, given.parameters, flaws, given.properties, followed=followed)
     instance.take_capacities(capacities)
-    return instance
+    return instance.declaring(roles)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import typing
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,6 +17,7 @@ from typing import Any
 from quorate.harness.nodes.options import OPTION_NAMES, NodeOptions
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.flaws import MANIFEST as MANIFEST
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.support import toml
 from quorate.support.errors import FileError
 from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
@@ -28,6 +29,7 @@ from .built_in import adapter_of, is_built_in
 T = typing.TypeVar("T")
 
 _ADAPTER = "adapter:adapter"
+_MOST_LISTED = 30  # names in an error
 SURVIVORS = "survivors.toml"
 EXPECTED = ("holds", "violated", "error")
 CODE_EXPECTED = ("conforms", "diverges")
@@ -448,11 +450,20 @@ class Manifest:
     accepted_doubts: tuple[AcceptedDoubt, ...] = ()
     data: tuple[str, ...] = ()
     actors: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    roles: SpecRoles = dataclasses.field(default_factory=SpecRoles)
 
     @property
     def module(self) -> Path | None:
         """The file of the spec, if it is a TLA+ module."""
         return self.path.parent / self.spec if self.spec.lower().endswith(".tla") else None
+
+    def require_roles(self, candidates: Callable[[Role], Collection[str]]) -> None:
+        """Raise ManifestError for a name under `[roles]` that cannot play its role in the spec."""
+        for role, names in self.roles.declared.items():
+            for name in names:
+                if name not in (known := candidates(role)):
+                    error = unknown("name", name, known, only_close=len(known) > _MOST_LISTED)
+                    raise ManifestError(f"{self.path}: [roles] {role.value}: {error}")
 
     def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""
@@ -529,7 +540,7 @@ def load(path: Path) -> Manifest:
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     whole = toml.parse(path, text, ManifestError)
-    tables = "model", "flaws", "no_code", "kinds", "actors", "nodes"
+    tables = "model", "flaws", "no_code", "kinds", "actors", "nodes", "roles"
     table = whole.table((*tables, *FAMILIES, *RATE_TABLES))
     if not isinstance(whole.value.get("model"), dict):
         raise whole.error("no [model] table")
@@ -547,6 +558,7 @@ def _manifest(path: Path, text: str) -> Manifest:
         node_options=node_options,
         kinds=_kinds(table),
         actors=_actors(table),
+        roles=_roles(table),
     )
     _require_language(manifest, table)
     _require_targets(manifest, table)
@@ -638,6 +650,11 @@ def _kinds(table: toml.TomlTable) -> dict[str, Kind]:
             raise entry.error(unknown("kind of step", str(entry.value), allowed))
         kinds[action] = Kind(entry.value)
     return kinds
+
+
+def _roles(table: toml.TomlTable) -> SpecRoles:
+    entries = table.entry("roles", {}).table([role.value for role in Role])
+    return SpecRoles({Role(key): entry.typed(tuple[str, ...]) for key, entry in entries.items()})
 
 
 def _actors(table: toml.TomlTable) -> dict[str, str]:

@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +20,7 @@ from quorate.language.declare.flaws import manifest_beside
 from quorate.language.inspection import MutationSite, SourceEditor
 from quorate.language.instance import Instance
 from quorate.language.progress import fairness_text
+from quorate.language.roles.table import Role
 from quorate.language.tlaplus.constants import is_node_set, parsed_setting
 from quorate.language.tlaplus.core.specification import Specification
 from quorate.language.tlaplus.formulas.tlc import draws_in
@@ -477,7 +478,9 @@ def module_model(path: Path, cfg: str, manifest: Manifest | None) -> ModuleModel
         for folder in own:
             if not os.path.isdir(folder):
                 raise ManifestError(f"{manifest.path}: [model] module_path: {folder} is no folder")
-        source = ModuleSource(path, None, tuple(own), manifest.kinds, manifest.grow)
+        source = ModuleSource(
+            path, None, tuple(own), manifest.kinds, manifest.grow, roles=manifest.roles
+        )
     model = ModuleModel(str(path), manifest, {}, source, is_pinned=bool(cfg))
     entries = manifest.instances if manifest else ()
     if cfg:
@@ -529,6 +532,7 @@ def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:
             if name not in actions and name not in _all_actions(manifest, instance.source):
                 error = unknown(f"action of {module.name}", name, actions)
                 raise ManifestError(f"{manifest.path}: [{table}]: {error}")
+    manifest.require_roles(partial(_candidates, manifest, instance))
     sets = list(_node_sets(instance.source))
     for name in manifest.data:
         others = (_node_sets(source) for source, _ in _sources(manifest, instance.source))
@@ -542,6 +546,17 @@ def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:
         if type(instance.source.defaults.get(name, instance.parameters.get(name))) is not int:
             problem = f"{name} is neither a number nor a set of model values"
             raise ManifestError(f"{manifest.path}: [model] grow: {problem}")
+
+
+def _candidates(manifest: Manifest, instance: ModuleInstance, role: Role) -> list[str]:
+    """The names that can play a role, under this configuration or else under any."""
+    own = instance.candidates(role)
+    if set(own).issuperset(manifest.roles.declared[role]):
+        return own
+    every = (x.instance(entry.parameters) for x, entry in _sources(manifest, instance.source))
+    return list(
+        dict.fromkeys(name for each in (instance, *every) for name in each.candidates(role))
+    )
 
 
 def _all_actions(manifest: Manifest, source: ModuleSource) -> Iterator[str]:

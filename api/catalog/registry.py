@@ -12,6 +12,7 @@ import difflib
 import functools
 import inspect
 import os
+import re
 import sys
 import typing
 from collections.abc import Callable, Iterable, Mapping
@@ -21,7 +22,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.diagnostics import SpecErrors, read_source
 from quorate.language.base.sources import class_file, in_notebook
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.declare.declarations import ParameterDeclaration
@@ -31,6 +32,7 @@ from quorate.language.declare.processes import ProcessExpansion, expansion_of
 from quorate.language.declare.temporal import fairness_of, refined_claims
 from quorate.language.implicit_parameters import with_parameters
 from quorate.language.instance import Instance, instantiate, require_annotations
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.schema.shape import flaws_of, parameter_attributes, shape_of
 from quorate.language.spec import Spec
 from quorate.support.errors import UsageError
@@ -204,8 +206,35 @@ class ClassModel(AnyModel):
 
     @property
     def ingredients(self) -> tuple[object, ...]:
-        """The classes of the spec and its flaws, and its external properties."""
-        return (*self.flawed.__mro__, *sorted(self.outside.items()))
+        """The classes of the spec and its flaws, its external properties, and its roles."""
+        return (*self.flawed.__mro__, *sorted(self.outside.items()), repr(self.declared_roles))
+
+    @functools.cached_property
+    def declared_roles(self) -> SpecRoles:
+        """Each role as the nearest manifest that has it declares it."""
+        tables = (manifest.roles.declared for manifest in reversed(self.lineage))
+        return SpecRoles({role: names for table in tables for role, names in table.items()})
+
+    def _with_roles(self, instance: Instance) -> Instance:
+        if self.manifest is not None:
+            self.manifest.require_roles(functools.partial(self._candidates, instance))
+        return instance.declaring(self.declared_roles)
+
+    def _candidates(self, instance: Instance, role: Role) -> list[str]:
+        """The names of the class that can be declared to play a role."""
+        variables = [variable.name for variable in instance.ir.variables]
+        match role:
+            case Role.NETWORK:
+                return variables
+            case Role.TYPE_INVARIANTS:
+                return list(self.properties)
+            case Role.NODES:
+                return [name for name, each in self.parameters.items() if each.kind == "nodes"]
+        # Constants, strings and fields are declared in too many ways to list them exactly.
+        records = (class_file(record) for record in instance.universe.records.values())
+        files = dict.fromkeys((*map(class_file, self.flawed.__mro__), *records))
+        text = "\n".join(map(read_source, filter(os.path.isfile, files)))
+        return [*re.findall(r"\w+", text), *re.findall(r"[\"'](.*?)[\"']", text)]
 
     @property
     def files(self) -> tuple[Path, ...]:
@@ -239,7 +268,7 @@ class ClassModel(AnyModel):
     def runnable(self, parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Instance:
         """A translated instance or, if the compiler refuses it, one that runs under CPython."""
         try:
-            return instantiate(self.spec, parameters, flaws, self.outside)
+            return self.prepared(parameters, flaws)
         except SpecErrors as errors:
             return self.interpreted(parameters, flaws, errors)
 
@@ -247,7 +276,8 @@ class ClassModel(AnyModel):
         self, parameters: Mapping[str, Any], flaws: tuple[str, ...], *, followed: bool = False
     ) -> Instance:
         """See `Model`."""
-        return instantiate(self.spec, parameters, flaws, self.outside, followed=followed)
+        instance = instantiate(self.spec, parameters, flaws, self.outside, followed=followed)
+        return self._with_roles(instance)
 
     def require_instance(self, parameters: Mapping[str, Any]) -> None:
         """See `Model`."""
@@ -263,7 +293,8 @@ class ClassModel(AnyModel):
         refused: SpecErrors | None = None,
     ) -> Instance:
         """See `Model`."""
-        return under_cpython(self.spec, parameters, flaws, self.outside, refused=refused)
+        instance = under_cpython(self.spec, parameters, flaws, self.outside, refused=refused)
+        return self._with_roles(instance)
 
     @functools.cached_property
     def parameters(self) -> dict[str, Parameter]:

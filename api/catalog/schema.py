@@ -16,6 +16,7 @@ from typing import Any
 from quorate.harness.guarantees import NetworkGuarantee
 from quorate.harness.nodes.options import ANSWERS, NodeOptions
 from quorate.language.base.kinds import Kind
+from quorate.language.roles.table import Role
 from quorate.support.omissions.acceptances import ACCEPTABLE_KINDS, AcceptedDoubt
 from quorate.traces.trace import Outcome
 
@@ -117,6 +118,10 @@ def schema() -> Schema:
     keys["actors"] = _told(
         "For actions of a TLA+ module, the parameter or the role that takes the step in diagrams.",
         _table_of(_TEXT),
+    )
+    keys["roles"] = _told(
+        "The names that play each role in the spec. An empty list says that none does.",
+        _closed({role.value: _told(f"Each of these is {role.noun}.", _TEXTS) for role in Role}),
     )
     keys |= {name: _RATES[name] for name in manifest.RATE_TABLES}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate manifest"}

@@ -16,6 +16,7 @@ from ..inspection import SpecVariants
 from ..instance import Instance
 from ..ir import nodes
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
+from ..roles.table import Role, SpecRoles
 from ..translated import TranslatableInstance, TranslationCache, Translator
 from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
 from .core.order import ValueOrder
@@ -59,6 +60,7 @@ class ModuleSource:
     uses_view: bool = True
     uses_symmetry: bool = True
     claims: tuple[str, ...] = ()
+    roles: SpecRoles = field(default_factory=SpecRoles)
 
     def __reduce__(self) -> tuple[Any, ...]:
         return ModuleSource, tuple(getattr(self, each.name) for each in fields(self))
@@ -160,6 +162,7 @@ class ModuleSource:
         """The instance with some constants overridden. Raises UsageError, SpecErrors."""
         overrides = self.overrides(parameters or {})
         module = self._overridden(overrides) if overrides else self._configured
+        module = replace(module, roles=self.roles)
         if not self.uses_symmetry:
             module = replace(module, symmetry=None)
         evaluator = Evaluator(module)
@@ -175,6 +178,7 @@ class ModuleSource:
             flaws=(),
             ir=_outline(semantics),
             universe=semantics.form.universe,
+            roles=self.roles,
             source=self,
             specification=specification,
             module_evaluator=evaluator,
@@ -291,6 +295,21 @@ class ModuleInstance(TranslatableInstance):
         bounds = (x for x in numbers if x in constraining or x.lower().startswith("max"))
         names = BoundNames(in_guards=frozenset(bounds), in_sizes=frozenset(numbers))
         return SizeAttributes(node_sets, numbers, {}, names)
+
+    def candidates(self, role: Role) -> list[str]:
+        """The names of the module that can be declared to play a role."""
+        module = self.specification.module
+        defined = {**module.constants, **module.definitions}.items()
+        values = [name for name, definition in defined if not definition.parameters]
+        parameters = [name for action in self.specification.actions for name in action.parameters]
+        match role:
+            case Role.NETWORK:
+                return [variable.name for variable in module.variables]
+            case Role.NODES:
+                return [*values, *parameters]
+            case Role.BOUNDS | Role.TYPE_INVARIANTS:
+                return values
+        return [*module.order.names, *parameters]
 
     def variants(self) -> SpecVariants[Instance]:
         """See `Instance`."""

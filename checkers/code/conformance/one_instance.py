@@ -73,10 +73,12 @@ def _resized(instance: Instance, settings: Mapping[str, Setting]) -> Instance:
     refused = None
     if instance.compiled:
         try:
-            return instantiate(given.spec, parameters, instance.flaws, given.properties)
+            made = instantiate(given.spec, parameters, instance.flaws, given.properties)
+            return made.declaring(instance.roles)
         except SpecErrors as errors:
             refused = errors
-    return under_cpython(given.spec, parameters, instance.flaws, given.properties, refused=refused)
+    made = under_cpython(given.spec, parameters, instance.flaws, given.properties, refused=refused)
+    return made.declaring(instance.roles)
 
 
 def _threshold(adapter: Adapter) -> int:

@@ -9,6 +9,7 @@ from pathlib import Path
 from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
 from ...ltl.formulas import Formula
+from ...roles.table import SpecRoles
 from .order import ValueOrder
 from .terms import Builtin, Call, Definition, Name, Term, Variable
 from .values import ModelValue, Value
@@ -61,6 +62,8 @@ class ConfiguredModule:
     """The last of the `variables`, if it was added for `TLCGet("level")`."""
     overridden: tuple[str, ...] = ()
     """The names to which the configuration gives a value or another definition."""
+    roles: SpecRoles = field(default_factory=SpecRoles)
+    """The roles that the manifest declares."""
     replacements: tuple[tuple[str, str], ...] = ()
     """Those that get another definition, each with the name of that."""
     output: Callable[[str], object] | None = None

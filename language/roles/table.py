@@ -1,0 +1,112 @@
+"""The roles of one instance, each with the way in which it is known."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+from quorate.support.omissions import Omission, OmissionKind
+
+from . import words
+
+
+class Role(Enum):
+    """A part that a name can play in a spec. The value is its key under `[roles]` in a manifest."""
+
+    NODES = "nodes"
+    NETWORK = "network"
+    TYPE_FIELDS = "type_fields"
+    SENDERS = "senders"
+    RECEIVERS = "receivers"
+    BOUNDS = "bounds"
+    TYPE_INVARIANTS = "type_invariants"
+    NO_VALUE = "no_value"
+
+    @property
+    def noun(self) -> str:
+        """The words for one name in this role."""
+        return _ABOUT[self][0]
+
+    def is_suggested_by(self, name: str) -> bool:
+        """True for one of the usual names."""
+        return bool(_ABOUT[self][1](name))
+
+    def line(self, names: Iterable[str]) -> str:
+        """The line of a manifest that gives exactly these names the role."""
+        return f"{self.value} = {json.dumps(list(dict.fromkeys(names)), ensure_ascii=False)}"
+
+
+_ABOUT: dict[Role, tuple[str, Callable[[str], object]]] = {
+    Role.NODES: ("a set of nodes", words.NODES.fullmatch),
+    Role.NETWORK: ("a network", words.NETWORK.fullmatch),
+    Role.TYPE_FIELDS: ("the type of a message", words.TYPE_FIELDS.__contains__),
+    Role.SENDERS: ("the sender of a message", words.SENDERS.__contains__),
+    Role.RECEIVERS: ("the receiver of a message", words.RECEIVERS.__contains__),
+    Role.BOUNDS: ("a bound of the model", words.BOUNDS.fullmatch),
+    Role.TYPE_INVARIANTS: ("a type invariant", words.TYPE_INVARIANTS.fullmatch),
+    Role.NO_VALUE: ('"no value"', words.NO_VALUE.fullmatch),
+}
+
+
+class Origin(Enum):
+    """The way in which a role is known. Only a guess can change when the name does."""
+
+    DECLARED = "declared"
+    DERIVED = "derived"
+    GUESSED = "guessed"
+
+
+@dataclass(frozen=True)
+class SpecRoles:
+    """The names that play each role.
+
+    1. A role in `declared` is played by exactly those names, which may be none.
+    2. Any other role is played by the names that are `derived` from what the spec does, and is
+       guessed for the usual names.
+    3. A guess may order work or draw a picture. Where it skips a test or excuses a broken claim,
+       the result has its `doubt`.
+    """
+
+    declared: Mapping[Role, tuple[str, ...]] = field(default_factory=dict)
+    derived: Mapping[Role, tuple[str, ...]] = field(default_factory=dict)
+
+    def origin(self, role: Role, name: str) -> Origin | None:
+        """The reason why a name plays a role; None if it does not."""
+        if role in self.declared:
+            return Origin.DECLARED if name in self.declared[role] else None
+        if name in self.derived.get(role, ()):
+            return Origin.DERIVED
+        return Origin.GUESSED if role.is_suggested_by(name) else None
+
+    def names(self, role: Role, among: Iterable[str]) -> list[str]:
+        """Those of some names that play a role, for whatever reason."""
+        return [name for name in among if self.origin(role, name)]
+
+    def guesses(self, role: Role, among: Iterable[str]) -> list[str]:
+        """Those of some names that are only guessed to play a role."""
+        return [name for name in among if self.origin(role, name) is Origin.GUESSED]
+
+    def with_declared(self, role: Role, names: Iterable[str]) -> SpecRoles:
+        """The roles with a declaration from elsewhere, such as an adapter, which takes priority."""
+        return replace(self, declared={**self.declared, role: tuple(names)})
+
+    def with_derived(self, role: Role, names: Iterable[str]) -> SpecRoles:
+        """The roles with further names that are known by what the spec does."""
+        known = sorted({*self.derived.get(role, ()), *names})
+        return replace(self, derived={**self.derived, role: tuple(known)})
+
+    def doubt(self, role: Role, name: str, effect: str, among: Iterable[str] = ()) -> Omission:
+        """The doubt about a guess that has had an `effect`, with the lines that settle it.
+
+        A declaration is complete, so the lines keep the others `among` the spec's names.
+        """
+        playing = [*self.derived.get(role, ()), *self.names(role, among), name]
+        others = [other for other in playing if other != name]
+        remedy = (
+            f"under [roles] in the manifest, write `{role.line(playing)}` if that is right, "
+            f"and `{role.line(others)}` if not"
+        )
+        doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is taken to be {role.noun}", effect)
+        return replace(doubt, since="0.4", own_remedy=remedy)
