@@ -20,9 +20,9 @@ from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.partial_states import Named
 
 from ...specs.explorer.queries.graph import StateGraph
+from ..roles.network import Network, lossy_variables
+from ..roles.sample import sampled_steps
 from .moves import CoverageGraph
-from .roles.network import Network, lossy_variables
-from .roles.sample import sampled_steps
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
 

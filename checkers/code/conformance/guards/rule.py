@@ -17,10 +17,10 @@ from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 
 from ...judge.claims import TYPE_INVARIANT
-from ..roles.downtime import Downtime
-from ..roles.messages import ROUTING_FIELDS
-from ..roles.network import Network
-from ..roles.sample import labels_by_action, sampled_steps
+from ...roles.downtime import Downtime
+from ...roles.messages import ROUTING_FIELDS
+from ...roles.network import Network
+from ...roles.sample import labels_by_action, sampled_steps
 
 _UPPER_LIMIT = re.compile(
     r"(?:len|Len|Cardinality)?\(?(?:self\.)?(\w+)(?:\[.*\])?\)?\s*(?:<[^<]|=<|\\leq)"

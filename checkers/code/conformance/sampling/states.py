@@ -21,11 +21,11 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.spec_run import SpecRun
 
+from ...roles import sample
+from ...roles.network import lossy_variables
 from ..graph import SpecGraph
 from ..moves import edge_coverage
 from ..planning import ShortestPathTree
-from ..roles import sample
-from ..roles.network import lossy_variables
 from ..runner.cases import client
 
 T = TypeVar("T")
